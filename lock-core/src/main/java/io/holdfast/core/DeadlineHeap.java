@@ -16,6 +16,10 @@ final class DeadlineHeap {
         return members.isEmpty() ? Optional.empty() : Optional.of(members.get(0));
     }
 
+    boolean hasDue(long clockNanos) {
+        return !members.isEmpty() && members.get(0).isDue(clockNanos);
+    }
+
     int size() {
         return members.size();
     }

@@ -63,7 +63,7 @@ final class KeyspaceHolds implements KeyspaceLocks {
             String label,
             String principal,
             long deadlineNanos) {
-        LeaseState lease = new LeaseState.OfHold(
+        LeaseState lease = new LeaseState.OfKey(
                 owner, state.nextSequence(), deadlineNanos, ttl(deadlineNanos), label, keyspace, principal);
         leases.add(lease);
         grants.grantKey(name, lease, token);

@@ -260,10 +260,10 @@ abstract sealed class LeaseState extends Expirable {
         }
     }
 
-    /** The lease of a one-shot owner. It belongs to one waiter first, and then to the hold or holds that this waiter was granted. Or it is the lease of a key in a keyspace, which never waits. */
-    static final class OfHold extends LeaseState {
-        private final LeaseOwner.OneShot owner;
-        private final String keyspace;
+    /** The lease of a one-shot owner. It belongs to one waiter first, and then to the hold or holds that this waiter was granted. */
+    static sealed class OfHold extends LeaseState {
+        /** Only the id, which saves an object for each lease. */
+        private final String ownerId;
         /** Set if there is exactly one hold, which is the usual case and needs no list. */
         private @Nullable Hold only;
 
@@ -276,29 +276,19 @@ abstract sealed class LeaseState extends Expirable {
                 long deadlineNanos,
                 long ttlNanos,
                 String label,
-                String keyspace,
                 String principal) {
             super(sequence, deadlineNanos, ttlNanos, label, principal);
-            this.owner = owner;
-            this.keyspace = keyspace;
+            this.ownerId = owner.id();
         }
 
         @Override
-        String keyspace() {
-            return keyspace;
-        }
-
-        @Override
-        LeaseOwner owner() {
-            return owner;
+        LeaseOwner.OneShot owner() {
+            return new LeaseOwner.OneShot(ownerId);
         }
 
         @Override
         OwnerImage ownerImage() {
-            return keyspace.isEmpty()
-                    ? new OwnerImage.OneShot(owner, sequence, deadlineNanos(), ttlNanos(), label(), principal())
-                    : new OwnerImage.OfKey(
-                            keyspace, owner, sequence, deadlineNanos(), ttlNanos(), label(), principal());
+            return new OwnerImage.OneShot(owner(), sequence, deadlineNanos(), ttlNanos(), label(), principal());
         }
 
         @Override
@@ -356,6 +346,33 @@ abstract sealed class LeaseState extends Expirable {
         @Override
         void detach(QueuedWaiter removed) {
             wait = null;
+        }
+    }
+
+    /** The lease of a key in a keyspace. It has one hold and never waits. */
+    static final class OfKey extends OfHold {
+        private final String keyspace;
+
+        OfKey(
+                LeaseOwner.OneShot owner,
+                long sequence,
+                long deadlineNanos,
+                long ttlNanos,
+                String label,
+                String keyspace,
+                String principal) {
+            super(owner, sequence, deadlineNanos, ttlNanos, label, principal);
+            this.keyspace = keyspace;
+        }
+
+        @Override
+        String keyspace() {
+            return keyspace;
+        }
+
+        @Override
+        OwnerImage ownerImage() {
+            return new OwnerImage.OfKey(keyspace, owner(), sequence, deadlineNanos(), ttlNanos(), label(), principal());
         }
     }
 }

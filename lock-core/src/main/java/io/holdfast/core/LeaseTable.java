@@ -68,7 +68,7 @@ final class LeaseTable {
                 state.nextSequence(),
                 state.clockNanos() + open.ttlNanos(),
                 open.ttlNanos(),
-                open.label(),
+                state.labels.share(open.label()),
                 open.metadata(),
                 open.namespace(),
                 open.principal());
@@ -121,7 +121,12 @@ final class LeaseTable {
 
     private LeaseState openOneShot(LeaseOwner.OneShot owner, long ttlNanos, String label, String principal) {
         LeaseState lease = new LeaseState.OfHold(
-                owner, state.nextSequence(), state.clockNanos() + ttlNanos, ttlNanos, label, "", principal);
+                owner,
+                state.nextSequence(),
+                state.clockNanos() + ttlNanos,
+                ttlNanos,
+                state.labels.share(label),
+                principal);
         add(lease);
         return lease;
     }
@@ -196,7 +201,7 @@ final class LeaseTable {
 
     /** Ends the holds and the lock-delay of a lock that are due, and grants the lock to the next waiters. */
     void expireDue(LockName name) {
-        Lock lock = state.lock(name);
+        Lock lock = state.hasDue() ? state.lock(name) : null;
         // Usually nothing is due any more. Within one entry nothing more becomes due, so one pass is enough.
         while (lock != null && state.hasDue() && lock.expiredAtIndex != state.appliedIndex()) {
             Hold expired = lock.holders.firstExpired(state.clockNanos());

@@ -460,6 +460,11 @@ public final class LockTable {
         return state.changeCount();
     }
 
+    /** {@return how many of the changed records are finished requests, ended sessions and events. Their number is limited, and {@link #takeChanges} needs little time for them} */
+    public int historyChangeCount() {
+        return state.historyChangeCount();
+    }
+
     /**
      * Returns what has changed since the last call, or since the table was created or restored, and marks it as saved. The cost depends only on the number of changes.
      *

@@ -45,7 +45,9 @@ final class Requests {
                 return new Outcome.NoSuchSession();
             }
         }
-        namesOf(command).forEach(name -> leases.expireDue(name, command.owner()));
+        if (state.hasDue()) {
+            namesOf(command).forEach(name -> leases.expireDue(name, command.owner()));
+        }
         CommandContext context = CommandContext.of(session, state.lock(command.name()), command.owner());
         Optional<Outcome> answer = history.answerRetry(command, session);
         if (answer.isPresent()) {

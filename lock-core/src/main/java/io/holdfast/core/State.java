@@ -5,7 +5,10 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.Digest;
 import io.holdfast.core.history.EventHistory;
 import io.holdfast.core.history.ExpiringIdMap;
+import io.holdfast.core.history.SharedLabels;
+import io.holdfast.core.history.ValuePacking;
 import io.holdfast.core.image.Changes;
+import io.holdfast.core.image.ComputedList;
 import io.holdfast.core.image.DirtyRecords;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
@@ -62,6 +65,7 @@ final class State {
 
     final CountsByName sessionsByPrincipal = new CountsByName();
 
+    final SharedLabels labels = new SharedLabels();
     final DeadlineHeap deadlines = new DeadlineHeap();
     final ExpiringIdMap<RequestId, FinishedRequest> finished;
     final ExpiringIdMap<SessionId, EndReason> endedSessions;
@@ -92,12 +96,17 @@ final class State {
                 limits.finishedRequests(),
                 limits.dedupeWindowNanos(),
                 store.finished(),
-                new ExpiringIdMap.Form<>(RequestId::new, Image.OfFinished::new, ImageKey.OfFinished::new));
+                new ExpiringIdMap.Form<>(
+                        RequestId::new,
+                        Image.OfFinished::new,
+                        ImageKey.OfFinished::new,
+                        ValuePacking.FINISHED_REQUEST));
         this.endedSessions = new ExpiringIdMap<>(
                 limits.finishedRequests(),
                 limits.dedupeWindowNanos(),
                 store.ended(),
-                new ExpiringIdMap.Form<>(SessionId::new, Image.OfEnded::new, ImageKey.OfEnded::new));
+                new ExpiringIdMap.Form<>(
+                        SessionId::new, Image.OfEnded::new, ImageKey.OfEnded::new, ValuePacking.END_REASON));
         this.events = new EventHistory(limits.events(), limits.eventBytes(), store.events());
         this.appliedIndex = store.appliedIndex();
         this.clockNanos = store.clockNanos();
@@ -223,7 +232,7 @@ final class State {
 
     /** Whether something is due that no entry has expired yet, because one entry expires a limited number. */
     boolean hasDue() {
-        return deadlines.earliest().filter(it -> it.isDue(clockNanos)).isPresent();
+        return deadlines.hasDue(clockNanos);
     }
 
     void emit(Event event) {
@@ -260,7 +269,9 @@ final class State {
 
     /** Refuses to create locks if they would exceed a limit. Names of existing locks do not count. */
     Optional<Outcome> refusalOfNewLocks(List<LockName> names) {
-        if (featureLevel < 2) {
+        // A namespace cannot have more locks than the whole store.
+        int most = locks.size() + names.size();
+        if (featureLevel < 2 || (most <= limits.most(Limit.LOCKS) && most <= limits.most(Limit.LOCKS_PER_NAMESPACE))) {
             return Optional.empty();
         }
         int added = 0;
@@ -346,25 +357,30 @@ final class State {
         for (HostedKeyspace keyspace : keyspaces.values()) {
             ofKeyspaces += keyspace.changeCount();
         }
-        return dirty.size() + finished.changeCount() + endedSessions.changeCount() + events.changeCount() + ofKeyspaces;
+        return dirty.size() + historyChangeCount() + ofKeyspaces;
+    }
+
+    int historyChangeCount() {
+        return finished.changeCount() + endedSessions.changeCount() + events.changeCount();
     }
 
     /** Returns what has changed since the last call, and marks it as saved. */
     Changes takeChanges() {
-        List<Image> present = new ArrayList<>(changeCount());
+        List<Image> ofLocks = new ArrayList<>(dirty.size());
+        List<Image> ofKeyspaces = new ArrayList<>();
         List<ImageKey> removed = new ArrayList<>();
         // In the order of the keys.
-        dirty.take(present, removed);
-        finished.take(present, removed);
-        endedSessions.take(present, removed);
-        events.take(present);
+        dirty.take(ofLocks, removed);
+        List<Image> ofRequests = finished.take(removed);
+        List<Image> ofEndedSessions = endedSessions.take(removed);
+        List<Image> ofEvents = events.take();
         keyspaces.forEach((keyspace, it) -> it.takeChanges()
                 .forEach((id, content) -> content.ifPresentOrElse(
-                        text -> present.add(new Image.OfKeyspace(keyspace, id, text)),
+                        text -> ofKeyspaces.add(new Image.OfKeyspace(keyspace, id, text)),
                         () -> removed.add(new ImageKey.OfKeyspace(keyspace, id)))));
         return new Changes(
                 image(),
-                present,
+                ComputedList.concat(List.of(ofLocks, ofRequests, ofEndedSessions, ofEvents, ofKeyspaces)),
                 removed,
                 finished.firstOrdinal(),
                 endedSessions.firstOrdinal(),

@@ -86,7 +86,7 @@ final class StateRestorer {
                 it.sequence(),
                 it.deadlineNanos(),
                 it.ttlNanos(),
-                it.label(),
+                state.labels.share(it.label()),
                 it.metadata(),
                 it.namespace(),
                 it.principal());
@@ -222,17 +222,22 @@ final class StateRestorer {
             }
             case OwnerImage.OneShot it -> {
                 LeaseState lease = new LeaseState.OfHold(
-                        it.owner(), it.sequence(), it.deadlineNanos(), it.ttlNanos(), it.label(), "", it.principal());
-                addDeadline(lease);
-                yield lease;
-            }
-            case OwnerImage.OfKey it -> {
-                LeaseState lease = new LeaseState.OfHold(
                         it.owner(),
                         it.sequence(),
                         it.deadlineNanos(),
                         it.ttlNanos(),
-                        it.label(),
+                        state.labels.share(it.label()),
+                        it.principal());
+                addDeadline(lease);
+                yield lease;
+            }
+            case OwnerImage.OfKey it -> {
+                LeaseState lease = new LeaseState.OfKey(
+                        it.owner(),
+                        it.sequence(),
+                        it.deadlineNanos(),
+                        it.ttlNanos(),
+                        state.labels.share(it.label()),
                         it.keyspace(),
                         it.principal());
                 addDeadline(lease);

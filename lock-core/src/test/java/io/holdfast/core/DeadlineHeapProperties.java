@@ -62,7 +62,7 @@ class DeadlineHeapProperties {
         switch (change.kind) {
             case ADD -> {
                 Expirable added =
-                        new LeaseState.OfHold(new LeaseOwner.OneShot("o"), all.size(), 0, change.deadline, "", "", "");
+                        new LeaseState.OfHold(new LeaseOwner.OneShot("o"), all.size(), 0, change.deadline, "", "");
                 heap.add(added);
                 sorted.add(added);
                 all.add(added);

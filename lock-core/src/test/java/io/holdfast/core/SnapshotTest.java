@@ -9,6 +9,7 @@ import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.model.FencingToken;
+import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import java.time.Duration;
 import java.util.List;
@@ -49,6 +50,27 @@ class SnapshotTest {
         assertThat(changes.present())
                 .hasSize(4)
                 .allSatisfy(it -> assertThat(it).isInstanceOfAny(Image.OfFinished.class, Image.OfEnded.class));
+    }
+
+    /** Another thread writes the changes while entries are applied. */
+    @Test
+    void changes_that_were_taken_stay_the_same_when_the_history_is_overwritten() {
+        TestStore busy = TestStore.raised();
+        busy.tries("first", "A", TTL);
+        busy.release("first", "A");
+        Changes changes = busy.save();
+        List<Image> taken = List.copyOf(changes.present());
+
+        busy.pass(Duration.ofMinutes(2));
+        for (int i = 0; i < Limits.DEFAULT.events() / 2; i++) {
+            busy.tries("later", "A", TTL);
+            busy.release("later", "A");
+        }
+
+        assertThat(changes.present())
+                .hasAtLeastOneElementOfType(Image.OfEvent.class)
+                .hasAtLeastOneElementOfType(Image.OfFinished.class)
+                .isEqualTo(taken);
     }
 
     @Test

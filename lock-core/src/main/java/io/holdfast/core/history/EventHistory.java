@@ -2,14 +2,13 @@ package io.holdfast.core.history;
 
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.LoggedEvent;
+import io.holdfast.core.image.ComputedList;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.StoreImage;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The latest events of the store, limited in number and in bytes, so that unused locks finally need no memory (invariant I7). Used from feature level 2 on. */
 public final class EventHistory {
@@ -21,8 +20,10 @@ public final class EventHistory {
     private final int maxEvents;
     private final long maxBytes;
 
-    /** A ring buffer: an event is at its ordinal modulo the length, which is a power of two. */
-    private @Nullable LoggedEvent[] buffer = new LoggedEvent[MIN_CAPACITY];
+    private EventRing ring = new EventRing(MIN_CAPACITY);
+
+    /** The size of the event in each slot. Calculating it again would read objects that have long left the cache of the processor. */
+    private int[] sizes = new int[MIN_CAPACITY];
 
     private long firstOrdinal;
     private long lastOrdinal;
@@ -74,42 +75,42 @@ public final class EventHistory {
         while (count() > 0 && (count() >= maxEvents || bytes + size > maxBytes)) {
             removeOldest();
         }
-        put(added);
+        put(added, size);
     }
 
-    private void put(LoggedEvent added) {
-        if (count() == buffer.length) {
+    private void put(LoggedEvent added, int size) {
+        if (count() == ring.capacity()) {
             grow();
         }
         lastOrdinal++;
-        buffer[index(lastOrdinal)] = added;
-        bytes += added.size();
+        ring.put(added);
+        sizes[ring.slot(lastOrdinal)] = size;
+        bytes += size;
     }
 
     private void grow() {
-        LoggedEvent[] larger = new LoggedEvent[2 * buffer.length];
-        LongStream.rangeClosed(firstOrdinal, lastOrdinal)
-                .forEach(ordinal -> larger[(int) (ordinal & (larger.length - 1))] = at(ordinal));
-        buffer = larger;
+        EventRing larger = ring.copy(firstOrdinal, lastOrdinal, 2 * ring.capacity());
+        int[] largerSizes = new int[larger.capacity()];
+        for (long ordinal = firstOrdinal; ordinal <= lastOrdinal; ordinal++) {
+            largerSizes[larger.slot(ordinal)] = sizes[ring.slot(ordinal)];
+        }
+        ring = larger;
+        sizes = largerSizes;
     }
 
     private void removeOldest() {
         LoggedEvent removed = at(firstOrdinal);
-        buffer[index(firstOrdinal)] = null;
+        ring.remove(firstOrdinal);
+        bytes -= sizes[ring.slot(firstOrdinal)];
         firstOrdinal++;
-        bytes -= removed.size();
         skipUpTo(removed.logIndex(), removed.leaseTimeNanos());
         if (removed.wallTimeMillis() != 0) {
             wallTimesFromMillis = removed.wallTimeMillis();
         }
     }
 
-    private int index(long ordinal) {
-        return (int) (ordinal & (buffer.length - 1));
-    }
-
     private LoggedEvent at(long ordinal) {
-        return Objects.requireNonNull(buffer[index(ordinal)]);
+        return ring.get(ordinal);
     }
 
     int count() {
@@ -260,10 +261,13 @@ public final class EventHistory {
         return Math.max(firstOrdinal, savedUpTo + 1);
     }
 
-    /** Adds the events that the latest snapshot does not contain, and marks them as saved. */
-    public void take(List<Image> present) {
-        stream(firstUnsaved()).map(Image.OfEvent::new).forEach(present::add);
+    /** Returns the events that the latest snapshot does not contain, and marks them as saved. Any thread can read the list. */
+    public List<Image> take() {
+        long first = firstUnsaved();
+        int count = changeCount();
+        EventRing copy = ring.copy(first, lastOrdinal, Math.max(1, count));
         savedUpTo = lastOrdinal;
+        return new ComputedList<>(count, index -> new Image.OfEvent(copy.get(first + index)));
     }
 
     /**
@@ -289,7 +293,7 @@ public final class EventHistory {
             throw new IllegalArgumentException(
                     "ordinal is " + event.ordinal() + "; the previous one is " + lastOrdinal);
         }
-        put(event);
+        put(event, event.size());
     }
 
     /** Whether all events up to the last ordinal of the snapshot were restored. */

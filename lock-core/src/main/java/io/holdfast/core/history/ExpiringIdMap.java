@@ -27,7 +27,7 @@ public final class ExpiringIdMap<K extends Id, V> {
     private final Form<K, V> form;
 
     // Oldest first, by ordinal and by time.
-    private final RecentIds<V> entries = new RecentIds<>();
+    private final RecentIds<V> entries;
 
     /** Ordinals that the latest snapshot contains and that were replaced, because the same id finished again. */
     private final NavigableSet<Long> replaced = new TreeSet<>();
@@ -49,8 +49,10 @@ public final class ExpiringIdMap<K extends Id, V> {
      * @param toId creates an id from its two halves
      * @param toImage creates a snapshot record
      * @param toKey creates the key of a snapshot record from its ordinal
+     * @param packing converts the results to numbers
      */
-    public record Form<K, V>(ToId<K> toId, ToImage<K, V> toImage, LongFunction<ImageKey> toKey) {}
+    public record Form<K, V>(
+            ToId<K> toId, ToImage<K, V> toImage, LongFunction<ImageKey> toKey, ValuePacking<V> packing) {}
 
     /** Creates an id from its two halves. */
     public interface ToId<K> {
@@ -69,6 +71,7 @@ public final class ExpiringIdMap<K extends Id, V> {
         this.savedUpTo = lastOrdinal;
         this.evictedUpToNanos = image.evictedUpToNanos();
         this.form = form;
+        this.entries = new RecentIds<>(form.packing);
     }
 
     public Optional<V> find(K id) {
@@ -144,13 +147,16 @@ public final class ExpiringIdMap<K extends Id, V> {
         return unsavedCount + replaced.size();
     }
 
-    /** Adds the changes since the latest snapshot, in the order of their ordinals, and marks them as saved. */
-    public void take(List<Image> present, List<ImageKey> deletedKeys) {
-        entries.above(savedUpTo).mapToObj(this::image).forEach(present::add);
+    /** Returns the new records since the latest snapshot, in the order of their ordinals, and marks them as saved. Adds the keys of replaced records to a list. */
+    public List<Image> take(List<ImageKey> deletedKeys) {
+        List<Image> present = entries.copyAbove(
+                savedUpTo,
+                (high, low, ordinal, time, value) -> form.toImage.of(ordinal, form.toId.of(high, low), value, time));
         replaced.forEach(ordinal -> deletedKeys.add(form.toKey.apply(ordinal)));
         replaced.clear();
         savedUpTo = lastOrdinal;
         unsavedCount = 0;
+        return present;
     }
 
     /**

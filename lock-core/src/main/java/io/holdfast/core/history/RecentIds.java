@@ -1,13 +1,13 @@
 package io.holdfast.core.history;
 
-import java.util.Objects;
+import io.holdfast.core.image.ComputedList;
+import java.util.List;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A hash table from 128-bit ids to values that also keeps the order of insertion.
  *
- * <p>It contains hundreds of thousands of entries that change all the time. They are stored in a few arrays instead of one object each, which saves most of the garbage collection.
+ * <p>It contains hundreds of thousands of entries that change all the time. They are stored in arrays of numbers, which cost the garbage collector nothing.
  *
  * <p>Each entry has a position that increases with each insertion. {@link #add} can renumber all positions.
  *
@@ -19,19 +19,22 @@ final class RecentIds<V> {
     /** The table is at most half full, so random ids never need this many probes. If it happens, a client has chosen ids that collide. */
     static final int MAX_PROBES = 256;
 
-    private static final int FIELDS = 4;
+    private static final int FIELDS = 5;
     private static final int HIGH = 0;
     private static final int LOW = 1;
     private static final int ORDINAL = 2;
     private static final int TIME = 3;
+    private static final int VALUE = 4;
 
-    /** An entry is at its position modulo the length, which is a power of two. */
-    private @Nullable V[] values = newValues(MIN_CAPACITY);
+    private final ValuePacking<V> packing;
 
-    /** Four numbers for each entry: the two halves of the id, the ordinal and the time. */
+    /** The kind of each value plus one; 0 where there is no entry. An entry is at its position modulo the length, which is a power of two. */
+    private byte[] kinds = new byte[MIN_CAPACITY];
+
+    /** Five numbers for each entry: the two halves of the id, the ordinal, the time and the number of the value. */
     private long[] numbers = new long[FIELDS * MIN_CAPACITY];
 
-    /** The hash table: the position of the entry at each slot; 0 if the slot is free. */
+    /** The hash table. A slot contains the hash of an id in its upper half, and the index of the entry plus one in its lower half; 0 if it is free. With the hash, a probe rarely has to read the entry. */
     private long[] table = new long[2 * MIN_CAPACITY];
 
     /** Part of the hash function. Changes when ids collide. */
@@ -40,6 +43,10 @@ final class RecentIds<V> {
     private int size;
     private long first = 1;
     private long last;
+
+    RecentIds(ValuePacking<V> packing) {
+        this.packing = packing;
+    }
 
     int size() {
         return size;
@@ -60,21 +67,45 @@ final class RecentIds<V> {
         return LongStream.rangeClosed(first, last).filter(this::exists);
     }
 
-    /** The positions of the entries above an ordinal, oldest first. */
-    LongStream above(long ordinal) {
+    /** Copies the entries above an ordinal, oldest first. The list creates an element when it is read, and any thread can read it. */
+    <T> List<T> copyAbove(long ordinal, EntryMapper<V, T> mapper) {
         long from = last + 1;
         while (from > first && (!exists(from - 1) || ordinal(from - 1) > ordinal)) {
             from--;
         }
-        return LongStream.rangeClosed(from, last).filter(this::exists);
+        byte[] copiedKinds = new byte[(int) (last - from + 1)];
+        long[] copied = new long[FIELDS * copiedKinds.length];
+        int count = 0;
+        for (long position = from; position <= last; position++) {
+            if (exists(position)) {
+                copy(position, copiedKinds, copied, count++);
+            }
+        }
+        return new ComputedList<>(count, index -> {
+            int at = FIELDS * index;
+            V value = packing.unpack(copiedKinds[index] - 1, copied[at + VALUE]);
+            return mapper.map(copied[at + HIGH], copied[at + LOW], copied[at + ORDINAL], copied[at + TIME], value);
+        });
+    }
+
+    /** Converts an entry. */
+    interface EntryMapper<V, T> {
+        T map(long high, long low, long ordinal, long time, V value);
+    }
+
+    private void copy(long position, byte[] toKinds, long[] toNumbers, int toIndex) {
+        toKinds[toIndex] = kinds[index(position)];
+        for (int field = 0; field < FIELDS; field++) {
+            toNumbers[FIELDS * toIndex + field] = number(position, field);
+        }
     }
 
     private boolean exists(long position) {
-        return values[index(position)] != null;
+        return kinds[index(position)] != 0;
     }
 
     V value(long position) {
-        return Objects.requireNonNull(values[index(position)]);
+        return packing.unpack(kinds[index(position)] - 1, number(position, VALUE));
     }
 
     long high(long position) {
@@ -98,30 +129,31 @@ final class RecentIds<V> {
     }
 
     private int index(long position) {
-        return (int) (position & (values.length - 1));
+        return (int) (position & (kinds.length - 1));
     }
 
     /** The position of an id; 0 if it is missing. */
     long find(long high, long low) {
-        return table[findSlot(high, low)];
+        long content = table[findSlot(high, low)];
+        return content == 0 ? 0 : first + index(indexIn(content) - first);
     }
 
     /** Adds an id that is missing, with an ordinal above the last. */
     void add(long high, long low, long ordinal, long time, V value) {
-        if (last - first + 1 == values.length) {
+        if (last - first + 1 == kinds.length) {
             // If many entries were removed, closing the gaps frees enough space.
-            resize(size > values.length / 2 ? 2 * values.length : values.length);
+            resize(size > kinds.length / 2 ? 2 * kinds.length : kinds.length);
         }
         last++;
         size++;
-        values[index(last)] = value;
+        kinds[index(last)] = (byte) (packing.kind(value) + 1);
         int at = FIELDS * index(last);
         numbers[at + HIGH] = high;
         numbers[at + LOW] = low;
         numbers[at + ORDINAL] = ordinal;
         numbers[at + TIME] = time;
-        int slot = findSlot(high, low);
-        table[slot] = last;
+        numbers[at + VALUE] = packing.number(value);
+        int slot = addToTable(last);
         if (distance(homeSlot(high, low), slot) > MAX_PROBES) {
             rehash();
         }
@@ -130,7 +162,7 @@ final class RecentIds<V> {
     /** Removes an entry that exists. */
     void remove(long position) {
         freeSlot(findSlot(high(position), low(position)));
-        values[index(position)] = null;
+        kinds[index(position)] = 0;
         size--;
         while (first <= last && !exists(first)) {
             first++;
@@ -138,44 +170,63 @@ final class RecentIds<V> {
     }
 
     private void resize(int capacity) {
-        @Nullable V[] newValues = newValues(capacity);
+        byte[] newKinds = new byte[capacity];
         long[] newNumbers = new long[FIELDS * capacity];
         long next = first;
         for (long position = first; position <= last; position++) {
             if (exists(position)) {
-                int index = (int) (next & (capacity - 1));
-                newValues[index] = value(position);
-                for (int field = 0; field < FIELDS; field++) {
-                    newNumbers[FIELDS * index + field] = number(position, field);
-                }
+                copy(position, newKinds, newNumbers, (int) (next & (capacity - 1)));
                 next++;
             }
         }
         last = next - 1;
-        values = newValues;
+        kinds = newKinds;
         numbers = newNumbers;
         rehash();
-    }
-
-    @SuppressWarnings("unchecked") // only this class writes to the array
-    private static <V> @Nullable V[] newValues(int capacity) {
-        return (@Nullable V[]) new Object[capacity];
     }
 
     // ---- the hash table: open addressing with linear probing (Knuth, The Art of Computer Programming, volume 3, 6.4)
 
     /** The slot of an id, or the free slot where it would be added. */
     int findSlot(long high, long low) {
-        int slot = homeSlot(high, low);
-        while (table[slot] != 0 && (low(table[slot]) != low || high(table[slot]) != high)) {
+        int hash = hash(high, low);
+        int slot = homeSlot(hash);
+        while (table[slot] != 0 && !(hashIn(table[slot]) == hash && hasId(indexIn(table[slot]), high, low))) {
             slot = next(slot);
         }
         return slot;
     }
 
+    private boolean hasId(int index, long high, long low) {
+        return numbers[FIELDS * index + LOW] == low && numbers[FIELDS * index + HIGH] == high;
+    }
+
+    /** {@return the slot that the entry got} */
+    private int addToTable(long position) {
+        int slot = findSlot(high(position), low(position));
+        table[slot] = ((long) hash(high(position), low(position)) << Integer.SIZE) | (index(position) + 1L);
+        return slot;
+    }
+
+    private static int hashIn(long content) {
+        return (int) (content >>> Integer.SIZE);
+    }
+
+    private static int indexIn(long content) {
+        return (int) content - 1;
+    }
+
+    int hash(long high, long low) {
+        return (int) Digest.mix(Digest.mix(high ^ salt) ^ low);
+    }
+
     /** The slot of an id if there is no collision. */
     int homeSlot(long high, long low) {
-        return (int) Digest.mix(Digest.mix(high ^ salt) ^ low) & (table.length - 1);
+        return homeSlot(hash(high, low));
+    }
+
+    private int homeSlot(int hash) {
+        return hash & (table.length - 1);
     }
 
     private int next(int slot) {
@@ -191,7 +242,7 @@ final class RecentIds<V> {
     private void freeSlot(int slot) {
         int free = slot;
         for (int i = next(free); table[i] != 0; i = next(i)) {
-            int homeSlot = homeSlot(high(table[i]), low(table[i]));
+            int homeSlot = homeSlot(hashIn(table[i]));
             if (distance(homeSlot, i) >= distance(free, i)) {
                 table[free] = table[i];
                 free = i;
@@ -203,7 +254,7 @@ final class RecentIds<V> {
     /** Rebuilds the hash table with another salt. The salt depends on the times at which requests finish, which clients cannot choose, so they cannot cause collisions again. */
     private void rehash() {
         salt = 31 * salt + time(last);
-        table = new long[2 * values.length];
-        all().forEach(position -> table[findSlot(high(position), low(position))] = position);
+        table = new long[2 * kinds.length];
+        all().forEach(this::addToTable);
     }
 }

@@ -1,4 +1,4 @@
-/** Bounded histories of events and of finished requests. */
+/** Bounded histories of events, finished requests and labels. */
 @NullMarked
 package io.holdfast.core.history;
 

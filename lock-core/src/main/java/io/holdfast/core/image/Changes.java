@@ -20,12 +20,12 @@ public record Changes(
         long firstFinished,
         long firstEnded,
         long firstEvent) {
-    /** Copies the lists. Refuses ordinals below 1. */
+    /** Copies lists that can change. Refuses ordinals below 1. */
     public Changes {
         RecordChecks.atLeast(1, firstFinished, "first ordinal");
         RecordChecks.atLeast(1, firstEnded, "first ordinal");
         RecordChecks.atLeast(1, firstEvent, "first ordinal");
-        present = List.copyOf(present);
+        present = present instanceof ComputedList ? present : List.copyOf(present);
         gone = List.copyOf(gone);
     }
 }

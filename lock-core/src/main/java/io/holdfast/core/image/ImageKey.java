@@ -105,9 +105,12 @@ public sealed interface ImageKey extends Comparable<ImageKey> {
 
     @Override
     default int compareTo(ImageKey other) {
+        // The usual case comes first, because a switch with guards is slow.
+        if (this instanceof OfLock one && other instanceof OfLock two) {
+            return one.name.compareTo(two.name);
+        }
         return switch (this) {
             case OfSession one when other instanceof OfSession two -> one.session.compareTo(two.session);
-            case OfLock one when other instanceof OfLock two -> one.name.compareTo(two.name);
             case OfLock one when other instanceof OfHold two -> compare(one.name, 0, two.name, two.token.value());
             case OfHold one when other instanceof OfLock two -> compare(one.name, one.token.value(), two.name, 0);
             case OfHold one

@@ -3,8 +3,10 @@ package io.holdfast.core.history;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedMap;
 import java.util.stream.LongStream;
 import net.jqwik.api.Arbitraries;
@@ -27,9 +29,27 @@ class RecentIdsProperties {
     /** The number of changes of one type; enough that the arrays grow and wrap around. */
     private record Stretch(Kind kind, int count) {}
 
-    private record Row(long ordinal, long time, String value) {}
+    private record Row(long ordinal, long time, long value) {}
 
-    private final RecentIds<String> ring = new RecentIds<>();
+    /** Uses both numbers, and every kind. */
+    private static final ValuePacking<Long> PACKING = new ValuePacking<>() {
+        @Override
+        public int kind(Long value) {
+            return (int) (value % 127);
+        }
+
+        @Override
+        public long number(Long value) {
+            return value / 127;
+        }
+
+        @Override
+        public Long unpack(int kind, long number) {
+            return 127 * number + kind;
+        }
+    };
+
+    private final RecentIds<Long> ring = new RecentIds<>(PACKING);
     private final SequencedMap<Long, Row> map = new LinkedHashMap<>();
     private long lastOrdinal;
 
@@ -44,11 +64,11 @@ class RecentIdsProperties {
             assertThat(position == 0 ? null : row(position)).isEqualTo(map.get(id));
         }
         long middle = lastOrdinal / 2;
-        assertThat(ring.above(middle).map(ring::ordinal).boxed())
-                .containsExactlyElementsOf(map.values().stream()
-                        .map(Row::ordinal)
-                        .filter(it -> it > middle)
-                        .toList());
+        List<Row> expected =
+                map.values().stream().filter(it -> it.ordinal > middle).toList();
+        List<Row> copy = ring.copyAbove(middle, (high, low, ordinal, time, value) -> new Row(ordinal, time, value));
+        apply(new Stretch(Kind.REPLACE, 100)); // must not change the copy
+        assertThat(copy).isEqualTo(expected);
     }
 
     private void apply(Stretch stretch) {
@@ -71,7 +91,7 @@ class RecentIdsProperties {
     }
 
     private void add(long id) {
-        Row row = new Row(++lastOrdinal, 7 * lastOrdinal, "v" + lastOrdinal);
+        Row row = new Row(++lastOrdinal, 7 * lastOrdinal, 3 * lastOrdinal);
         ring.add(id % 3, id, row.ordinal, row.time, row.value);
         map.put(id, row);
     }
@@ -93,6 +113,24 @@ class RecentIdsProperties {
                 .as(Stretch::new)
                 .list()
                 .ofMaxSize(12);
+    }
+
+    @Example
+    void ids_with_the_same_hash_are_different_entries() {
+        Map<Integer, Long> byHash = new HashMap<>();
+        long second = 0;
+        while (byHash.putIfAbsent(ring.hash(0, second), second) == null) {
+            second++;
+        }
+        long first = byHash.getOrDefault(ring.hash(0, second), second);
+
+        ring.add(0, first, 1, 0, 11L);
+        assertThat(ring.find(0, second)).isZero();
+        ring.add(0, second, 2, 0, 22L);
+        ring.remove(ring.find(0, first));
+
+        assertThat(ring.find(0, first)).isZero();
+        assertThat(ring.value(ring.find(0, second))).isEqualTo(22);
     }
 
     /** Otherwise a client could make every command slow. */
@@ -117,7 +155,7 @@ class RecentIdsProperties {
 
     private void assertThatTheyDoNotLieTogether(List<Long> chosen) {
         for (long id : chosen) {
-            ring.add(0, id, ++lastOrdinal, 1_000_000_007 * lastOrdinal, "");
+            ring.add(0, id, ++lastOrdinal, 1_000_000_007 * lastOrdinal, 0L);
         }
         assertThat(chosen).allSatisfy(id -> {
             assertThat(ring.ordinal(ring.find(0, id))).isPositive();
