@@ -3,12 +3,12 @@ package io.holdfast.server.watch;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.LoggedEvent;
+import io.holdfast.core.history.EventRing;
 import io.holdfast.core.history.EventsAfter;
 import io.holdfast.core.model.Position;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +21,13 @@ final class EventBuffer {
     private static final int HISTORY_LEVEL = 2;
 
     // This object's lock guards all fields.
+    // The ordinal of an event in the ring is its sequence plus one.
+    private EventRing ring;
+
+    // For each slot: the number of the event in its log entry, and the object that watchers have read, if any.
+    private final int[] numbers;
     private final @Nullable PositionedEvent[] events;
+
     private long first;
     private long next;
     private long completeAfter;
@@ -29,6 +35,8 @@ final class EventBuffer {
     private int restarts;
 
     EventBuffer(int capacity) {
+        ring = new EventRing(capacity);
+        numbers = new int[capacity];
         events = new PositionedEvent[capacity];
     }
 
@@ -66,6 +74,7 @@ final class EventBuffer {
         boolean isNew = restarts == 0;
         if (isNew || applied < appliedIndex || !addHistory(table, appliedIndex)) {
             first = next;
+            ring = new EventRing(events.length);
             Arrays.fill(events, null);
             completeAfter = table.featureLevel() < HISTORY_LEVEL ? applied : firstIndex(table) - 1;
             restarts++;
@@ -98,10 +107,13 @@ final class EventBuffer {
 
     private void put(long logIndex, int number, long leaseTimeNanos, long wallTimeMillis, Event event) {
         if (next - first == events.length) {
-            completeAfter = get(first).logIndex;
+            completeAfter = ring.get(first + 1).logIndex();
             first++;
         }
-        events[slot(next)] = new PositionedEvent(next, logIndex, number, leaseTimeNanos, wallTimeMillis, event);
+        ring.put(new LoggedEvent(next + 1, logIndex, leaseTimeNanos, wallTimeMillis, event));
+        int slot = ring.slot(next + 1);
+        numbers[slot] = number;
+        events[slot] = null;
         next++;
     }
 
@@ -140,11 +152,21 @@ final class EventBuffer {
         return low;
     }
 
+    /** Creates the object at the first read, because nobody watches most events. All watchers then share its encoded form. */
     private PositionedEvent get(long sequence) {
-        return Objects.requireNonNull(events[slot(sequence)]);
-    }
-
-    private int slot(long sequence) {
-        return (int) (sequence % events.length);
+        int slot = ring.slot(sequence + 1);
+        PositionedEvent event = events[slot];
+        if (event == null) {
+            LoggedEvent logged = ring.get(sequence + 1);
+            event = new PositionedEvent(
+                    sequence,
+                    logged.logIndex(),
+                    numbers[slot],
+                    logged.leaseTimeNanos(),
+                    logged.wallTimeMillis(),
+                    logged.event());
+            events[slot] = event;
+        }
+        return event;
     }
 }

@@ -3,7 +3,7 @@ package io.holdfast.server.watch;
 import io.holdfast.core.command.Event;
 import org.jspecify.annotations.Nullable;
 
-/** An event with its position in the log. A single object without further ones, because nobody watches most events. */
+/** An event with its position in the log, and its encoded form for watchers. */
 public final class PositionedEvent {
     final long sequence;
     final long logIndex;
