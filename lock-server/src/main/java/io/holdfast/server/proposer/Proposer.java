@@ -58,6 +58,11 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private @Nullable InFlightEntry inFlight;
     private OptionalLong nextDeadlineNanos = OptionalLong.empty();
     private long lastProposalId;
+
+    // When the thread last began to wait, and for how long.
+    private long waitSinceNanos;
+    private long waitNanos = Long.MAX_VALUE;
+
     private boolean isDraining;
     private boolean isStopping;
 
@@ -217,6 +222,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             checkOverdue();
             long wait = nanosToWait();
             if (wait > 0) {
+                waitSinceNanos = nanoTime.getAsLong();
+                waitNanos = wait;
                 return wait;
             }
             InFlightEntry next = new InFlightEntry(++lastProposalId, nanoTime.getAsLong(), inbox.takeBatch());
@@ -299,10 +306,13 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             long now = nanoTime.getAsLong();
             inbox.entryEnded(now, now - entry.sinceNanos, entry.batch.size());
             entryEnded.signalAll();
+            // Waking a thread is costly. It is not needed if the thread wakes up in time by itself.
+            if (!inbox.isEmpty() || nanosToWait() < waitNanos - (now - waitSinceNanos)) {
+                wake();
+            }
         } finally {
             lock.unlock();
         }
-        wake();
         return entry;
     }
 
