@@ -2,8 +2,11 @@ package io.holdfast.statemachine.ratis;
 
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
+import io.holdfast.statemachine.ratis.members.PeerProbe;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.apache.ratis.client.impl.ClientProtoUtils;
@@ -31,13 +34,17 @@ final class LeaderWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
 
     /** Added to the time between two heartbeats, because they can be late on a busy machine. */
-    private static final Duration HEARTBEAT_DELAY = Duration.ofMillis(100);
+    private static final Duration HEARTBEAT_DELAY = Duration.ofMillis(50);
 
     /** Time between the candidacies of two followers. It is enough for an election, so that they do not split the votes. */
     private static final Duration CANDIDATE_INTERVAL = Duration.ofMillis(250);
 
     private static final Duration PAUSE = Duration.ofMillis(100);
 
+    /** How long to wait until the other followers report their last log entries. */
+    private static final Duration PROBE_TIMEOUT = Duration.ofMillis(150);
+
+    private final RaftNodeConfig config;
     private final RaftServer server;
     private final RaftGroupId groupId;
     private final long heartbeatMillis;
@@ -47,6 +54,7 @@ final class LeaderWatch implements AutoCloseable {
     private @Nullable Thread watcher;
 
     LeaderWatch(RaftNodeConfig config, RaftServer server) {
+        this.config = config;
         this.server = server;
         this.groupId = RaftSettings.groupId(config);
         this.heartbeatMillis = config.electionTimeoutMin().toMillis() / 2; // as in Ratis
@@ -89,13 +97,10 @@ final class LeaderWatch implements AutoCloseable {
         PeerProcessCheck process = new PeerProcessCheck(peer.getAddress());
         try {
             while (isFollowing(peer)) {
-                long waitMillis = process.hasEnded() ? requiredSilenceMillis(peer) - silenceMillis() : PAUSE.toMillis();
-                if (waitMillis > 0) {
-                    Thread.sleep(waitMillis);
-                } else if (isFollowing(peer)) {
-                    // On another thread, because close() interrupts this one, and Ratis must not be interrupted while
-                    // it saves
-                    // its vote.
+                if (!process.hasEnded()) {
+                    Thread.sleep(PAUSE);
+                } else if (awaitTurn(peer) && process.hasEnded() && isFollowing(peer)) {
+                    // On another thread: close() interrupts this one, which must not happen while Ratis saves its vote.
                     Thread.ofVirtual().name("holdfast-candidate").start(() -> startElection(peer));
                     return;
                 }
@@ -107,14 +112,41 @@ final class LeaderWatch implements AutoCloseable {
         }
     }
 
-    /** {@return how long the leader must have been silent before this node becomes a candidate. The time is different for each follower} */
-    private long requiredSilenceMillis(RaftPeer peer) throws IOException {
-        long earlierCandidates = server.getDivision(groupId).getRaftConf().getCurrentPeers().stream()
-                .map(it -> it.getId().toString())
-                .filter(id -> !id.equals(peer.getId().toString()))
-                .filter(id -> id.compareTo(server.getId().toString()) < 0)
-                .count();
-        return heartbeatMillis + HEARTBEAT_DELAY.toMillis() + earlierCandidates * CANDIDATE_INTERVAL.toMillis();
+    /**
+     * Waits until this node may become a candidate. The time is different for each follower.
+     *
+     * @return false if the leader has sent something meanwhile
+     */
+    private boolean awaitTurn(RaftPeer peer) throws IOException, InterruptedException {
+        long requiredMillis =
+                heartbeatMillis + HEARTBEAT_DELAY.toMillis() + earlierCandidates(peer) * CANDIDATE_INTERVAL.toMillis();
+        Thread.sleep(Math.max(0, requiredMillis - silenceMillis()));
+        return silenceMillis() >= requiredMillis;
+    }
+
+    /** Asks the other followers for their logs, and counts those that become candidates before this node. */
+    private long earlierCandidates(RaftPeer peer) throws IOException, InterruptedException {
+        RaftServer.Division division = server.getDivision(groupId);
+        List<RaftPeer> others = division.getRaftConf().getCurrentPeers().stream()
+                .filter(it -> !it.getId().equals(peer.getId()) && !it.getId().equals(server.getId()))
+                .toList();
+        try (PeerProbe probe = new PeerProbe(config)) {
+            Map<String, TermIndex> entries = probe.lastEntries(others, PROBE_TIMEOUT);
+            TermIndex own = division.getRaftLog().getLastEntryTermIndex();
+            return others.stream()
+                    .map(it -> it.getId().toString())
+                    .filter(id -> isEarlierCandidate(id, entries.get(id), config.nodeId(), own))
+                    .count();
+        }
+    }
+
+    /**
+     * The follower with the newer log comes first. The other one would not get its vote, and after a lost election Ratis starts the next one only after a timeout. If the logs are equal or unknown, the ids decide.
+     */
+    static boolean isEarlierCandidate(
+            String id, @Nullable TermIndex lastEntry, String ownId, @Nullable TermIndex ownLastEntry) {
+        int byLog = lastEntry == null || ownLastEntry == null ? 0 : lastEntry.compareTo(ownLastEntry);
+        return byLog == 0 ? id.compareTo(ownId) < 0 : byLog > 0;
     }
 
     private long silenceMillis() throws IOException {

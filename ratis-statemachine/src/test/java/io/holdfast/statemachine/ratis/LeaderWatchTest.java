@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.statemachine.ratis.Replicas.Replica;
+import io.holdfast.statemachine.ratis.config.RaftSettings;
+import io.holdfast.statemachine.ratis.members.PeerProbe;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +34,46 @@ class LeaderWatchTest {
                 replicas.all().forEach(it -> it.node().poll());
                 return replicas.all().stream().anyMatch(it -> it.recorder().leads());
             });
+        }
+    }
+
+    @Test
+    void the_follower_with_the_newer_log_is_the_first_candidate() {
+        TermIndex older = TermIndex.valueOf(2, 7);
+
+        assertThat(LeaderWatch.isEarlierCandidate("n3", TermIndex.valueOf(2, 8), "n2", older))
+                .isTrue();
+        assertThat(LeaderWatch.isEarlierCandidate("n3", TermIndex.valueOf(3, 5), "n2", older))
+                .isTrue();
+        assertThat(LeaderWatch.isEarlierCandidate("n2", older, "n3", TermIndex.valueOf(2, 8)))
+                .isFalse();
+    }
+
+    @Test
+    void the_ids_decide_if_the_logs_are_equal_or_unknown() {
+        TermIndex entry = TermIndex.valueOf(2, 7);
+
+        assertThat(LeaderWatch.isEarlierCandidate("n2", entry, "n3", entry)).isTrue();
+        assertThat(LeaderWatch.isEarlierCandidate("n3", entry, "n2", entry)).isFalse();
+        assertThat(LeaderWatch.isEarlierCandidate("n2", null, "n3", entry)).isTrue();
+        assertThat(LeaderWatch.isEarlierCandidate("n3", null, "n2", entry)).isFalse();
+    }
+
+    @Test
+    void followers_report_their_last_log_entry_without_a_leader() throws Exception {
+        try (Replicas replicas = Replicas.of(folder, 3).withLongElectionTimeout("n2", "n3");
+                PeerProbe probe = new PeerProbe(replicas.config("n2"))) {
+            replicas.startAll();
+            replicas.commit();
+            long committed = replicas.leader().appliedIndex();
+            replicas.agreement();
+            replicas.stop(replicas.get("n1"));
+
+            Map<String, TermIndex> entries =
+                    probe.lastEntries(RaftSettings.group(replicas.config("n2")).getPeers(), PATIENCE);
+
+            assertThat(entries).containsOnlyKeys("n2", "n3");
+            assertThat(entries.values()).allMatch(it -> it.getIndex() >= committed);
         }
     }
 }

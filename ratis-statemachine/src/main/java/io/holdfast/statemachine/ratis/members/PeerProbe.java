@@ -11,9 +11,12 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.LogInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -27,16 +30,18 @@ import org.apache.ratis.protocol.GroupInfoRequest;
 import org.apache.ratis.protocol.GroupListRequest;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.rpc.CallId;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Asks other nodes for their state in the cluster, and asks a leader to change the members. Keeps its connections until it is closed. Thread safe. */
-final class PeerProbe implements AutoCloseable {
+public final class PeerProbe implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerProbe.class);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -45,7 +50,7 @@ final class PeerProbe implements AutoCloseable {
     private final PeerTls tls;
     private final Map<RaftNodeConfig.Member, PeerConnection> connections = new ConcurrentHashMap<>();
 
-    PeerProbe(RaftNodeConfig config) {
+    public PeerProbe(RaftNodeConfig config) {
         this.groupId = RaftSettings.groupId(config);
         this.tls = config.tls();
     }
@@ -100,14 +105,43 @@ final class PeerProbe implements AutoCloseable {
         return ClientProtoUtils.toGroupListReply(reply.getGroupListReply()).getGroupIds();
     }
 
-    private ProbeResult state(PeerConnection connection, RaftPeerId node) throws IOException {
+    /** {@return the last log entry of each node that answers in time and has one, by node id} */
+    public Map<String, TermIndex> lastEntries(Collection<RaftPeer> nodes, Duration timeout)
+            throws InterruptedException {
+        Map<String, TermIndex> entries = new ConcurrentHashMap<>();
+        CountDownLatch open = new CountDownLatch(nodes.size());
+        for (RaftPeer node : nodes) {
+            Thread.ofVirtual().name("holdfast-probe").start(() -> {
+                lastEntry(node).ifPresent(it -> entries.put(node.getId().toString(), it));
+                open.countDown();
+            });
+        }
+        boolean unused = open.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        return Map.copyOf(entries);
+    }
+
+    private Optional<TermIndex> lastEntry(RaftPeer node) {
+        try (PeerConnection connection = PeerConnection.open(node.getAddress(), tls, TIMEOUT)) {
+            LogInfoProto log = groupInfo(connection, node.getId()).getLogInfoProto();
+            return log.hasLastEntry() ? Optional.of(TermIndex.valueOf(log.getLastEntry())) : Optional.empty();
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("{} did not report its last log entry", node.getId(), e);
+            return Optional.empty();
+        }
+    }
+
+    private GroupInfoReply groupInfo(PeerConnection connection, RaftPeerId node) throws IOException {
         GroupInfoRequest request = new GroupInfoRequest(ClientId.randomId(), node, groupId, CallId.getAndIncrement());
         RaftNettyServerReplyProto reply = connection.ask(
                 RaftNettyServerRequestProto.newBuilder()
                         .setGroupInfoRequest(ClientProtoUtils.toGroupInfoRequestProto(request))
                         .build(),
                 TIMEOUT);
-        GroupInfoReply info = ClientProtoUtils.toGroupInfoReply(reply.getGroupInfoReply());
+        return ClientProtoUtils.toGroupInfoReply(reply.getGroupInfoReply());
+    }
+
+    private ProbeResult state(PeerConnection connection, RaftPeerId node) throws IOException {
+        GroupInfoReply info = groupInfo(connection, node);
         RaftConfigurationProto members = info.getConf().orElseGet(RaftConfigurationProto::getDefaultInstance);
         LogInfoProto log = info.getLogInfoProto();
         return new ProbeResult.HasData(
