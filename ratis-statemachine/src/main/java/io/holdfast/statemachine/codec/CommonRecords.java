@@ -30,7 +30,7 @@ final class CommonRecords {
 
     /** Returns the message if this version knows all its fields. A node that ignored a field would get another state than the others. */
     static <M extends Message> M known(M message) {
-        if (!message.getUnknownFields().asMap().isEmpty()) {
+        if (message.getUnknownFields().getSerializedSize() > 0) {
             throw new IllegalArgumentException(message.getDescriptorForType().getName() + " has an unknown field "
                     + message.getUnknownFields().asMap().keySet().iterator().next());
         }

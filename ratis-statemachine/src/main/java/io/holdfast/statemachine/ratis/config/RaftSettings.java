@@ -105,8 +105,8 @@ public final class RaftSettings {
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
                 properties, millis(config.electionTimeoutMax().multipliedBy(2)));
         // A short memory for requests is enough, because each entry is sent once. The lock table recognizes repeated
-        // requests of clients.
-        RaftServerConfigKeys.RetryCache.setExpiryTime(properties, TimeDuration.valueOf(10, TimeUnit.SECONDS));
+        // requests of clients. With a longer time, the garbage collector would have to copy each reply.
+        RaftServerConfigKeys.RetryCache.setExpiryTime(properties, millis(Duration.ofMillis(100)));
     }
 
     private static TimeDuration millis(Duration duration) {
