@@ -47,7 +47,10 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Converts the records of a snapshot to bytes and back. {@code holdfast/snapshot/v1/snapshot.proto} describes the format, and {@link KeyCodec} converts the keys.
@@ -55,6 +58,11 @@ import java.util.Optional;
  * <p>Decoding is strict: a record is read completely or rejected. A value that the lock table's types reject counts as damage. Their limits may therefore be raised later, but never lowered.
  */
 public final class ImageCodec {
+    /** Calculated once, because most records of a snapshot contain an answer. */
+    private static final Map<FinishedRequest.Answer, AnswerKind> ANSWER_KINDS = Stream.of(
+                    FinishedRequest.Answer.values())
+            .collect(Collectors.toUnmodifiableMap(it -> it, it -> kind(AnswerKind.class, "ANSWER_KIND_", it)));
+
     private ImageCodec() {}
 
     /**
@@ -402,7 +410,7 @@ public final class ImageCodec {
 
     private static PastRecord.Builder past(FinishedRequest request) {
         return PastRecord.newBuilder()
-                .setAnswer(kind(AnswerKind.class, "ANSWER_KIND_", request.answer()))
+                .setAnswer(Objects.requireNonNull(ANSWER_KINDS.get(request.answer())))
                 .setToken(request.token());
     }
 

@@ -5,6 +5,7 @@ import io.holdfast.core.command.Applied;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
 import io.holdfast.statemachine.codec.Entry;
+import io.holdfast.statemachine.ratis.config.SnapshotPolicy.ChangeCounts;
 import io.holdfast.statemachine.ratis.wire.RaftTrace;
 import io.holdfast.statemachine.snapshot.LoadedTable;
 import io.holdfast.statemachine.snapshot.SnapshotChanges;
@@ -54,7 +55,7 @@ final class GuardedTable {
      *
      * @return number of records that have changed since the last call of {@link #takeChanges}
      */
-    int apply(TermIndex position, Entry entry, ReplicaListener listener) {
+    ChangeCounts apply(TermIndex position, Entry entry, ReplicaListener listener) {
         lock.lock();
         try {
             LockTable table = loaded.table();
@@ -64,7 +65,8 @@ final class GuardedTable {
             appliedTerm = position.getTerm();
             RaftTrace.applied(position, entry.leaseTimeNanos(), applied);
             listener.onApplied(entry, applied, table);
-            return table.changeCount();
+            int history = table.historyChangeCount();
+            return new ChangeCounts(table.changeCount() - history, history);
         } finally {
             lock.unlock();
         }

@@ -6,6 +6,7 @@ import io.holdfast.statemachine.codec.Entry;
 import io.holdfast.statemachine.codec.EntryCodec;
 import io.holdfast.statemachine.codec.UnreadableRecordException;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.config.SnapshotPolicy.ChangeCounts;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.GroupFolderSync;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
@@ -19,7 +20,6 @@ import io.holdfast.statemachine.snapshot.SnapshotChanges;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.Optional;
@@ -277,9 +277,9 @@ public final class LockStateMachine extends BaseStateMachine {
             throw new IllegalStateException("the last applied entry is " + last);
         }
         forceFileNames();
-        ByteBuffer bytes = logged.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer();
-        Entry entry = EntryCodec.decode(bytes);
-        int changes = table.apply(TermIndex.valueOf(logged.getTerm(), logged.getIndex()), entry, listener);
+        Entry entry =
+                EntryCodec.decode(logged.getStateMachineLogEntry().getLogData().toByteArray());
+        ChangeCounts changes = table.apply(TermIndex.valueOf(logged.getTerm(), logged.getIndex()), entry, listener);
         Snapshotter taker = snapshotter;
         if (taker != null) {
             taker.applied(logged.getSerializedSize(), changes);

@@ -40,6 +40,10 @@ import org.rocksdb.WriteOptions;
  */
 final class LiveStore implements AutoCloseable {
     private static final long MEGABYTE = 1 << 20;
+    private static final long MAX_BATCH_BYTES = 32 << 10;
+
+    /** After this many records, other threads get the processor if all cores are busy. */
+    private static final int RECORDS_PER_TURN = 128;
 
     private final Path folder;
     private final LRUCache cache;
@@ -107,12 +111,17 @@ final class LiveStore implements AutoCloseable {
      *
      * @throws IOException if writing fails. The store can contain some of the records then, and must be closed
      */
+    @SuppressWarnings("ThreadPriorityCheck") // a hint only: threads that answer requests are more urgent
     void write(Changes changes) throws IOException {
         try (WriteBatch batch = new WriteBatch()) {
             batch.put(KeyCodec.store(), ImageCodec.encode(changes.store()));
+            int count = 0;
             for (Image image : changes.present()) {
+                if (++count % RECORDS_PER_TURN == 0) {
+                    Thread.yield();
+                }
                 batch.put(KeyCodec.encode(image.key()), ImageCodec.encode(image));
-                if (batch.getDataSize() > MEGABYTE) {
+                if (batch.getDataSize() > MAX_BATCH_BYTES) {
                     // There can be a million records. Writing them in parts limits the memory.
                     db.write(withoutLog, batch);
                     batch.clear();

@@ -6,7 +6,7 @@ import java.time.Duration;
  * Defines when a node takes a snapshot, and how many snapshots it keeps.
  *
  * @param logBytes a snapshot is due after this size of new log entries, ≥ 1. It limits what a restart must replay
- * @param changes a snapshot is due after this number of changed records, ≥ 1. Applying log entries stops while they are collected, which takes some tens of milliseconds for 65,536 records
+ * @param changes a snapshot is due after this number of changed records, ≥ 1. Applying log entries stops while they are collected, which takes some tens of milliseconds for 65,536 records. Records of the history count only after twelve intervals
  * @param interval minimum time between two snapshots that are due because of {@code changes}. It saves writing records several times that change all the time, such as renewed leases. It does not apply after four times as many changes
  * @param keep number of snapshots to keep, ≥ 2, because a follower can be receiving the second newest
  */
@@ -17,6 +17,9 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
     /** After this multiple of the changes, the interval does not apply. */
     private static final int URGENT_FACTOR = 4;
 
+    /** History counts only after this many intervals. Collecting it is quick, and most of it is outdated within a minute and then never written. */
+    private static final int HISTORY_INTERVALS = 12;
+
     /** Rejects values that are out of range. */
     public SnapshotPolicy {
         if (logBytes < 1 || changes < 1 || keep < 2) {
@@ -25,10 +28,19 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
         }
     }
 
-    /** Returns whether a snapshot is due after this size of log entries, number of changed records and time since the previous one. */
-    public boolean isDue(long logged, int changed, long sinceNanos) {
+    /**
+     * The number of records that have changed since the previous snapshot.
+     *
+     * @param live sessions, holds, waiters, lock-delays and keys
+     * @param history finished requests, ended sessions and events
+     */
+    public record ChangeCounts(int live, int history) {}
+
+    /** Returns whether a snapshot is due after this size of log entries, these changes and this time since the previous one. */
+    public boolean isDue(long logged, ChangeCounts changed, long sinceNanos) {
         return logged >= logBytes
-                || changed >= (long) URGENT_FACTOR * changes
-                || (changed >= changes && sinceNanos >= interval.toNanos());
+                || changed.live >= (long) URGENT_FACTOR * changes
+                || (changed.live >= changes && sinceNanos >= interval.toNanos())
+                || (changed.live + changed.history >= changes && sinceNanos >= HISTORY_INTERVALS * interval.toNanos());
     }
 }

@@ -20,6 +20,14 @@ class SnapshotPolicyTest {
     })
     void a_snapshot_is_due_after_enough_log_or_changes_but_not_too_often(
             long logged, int changes, long after, boolean due) {
-        assertThat(policy.isDue(logged, changes, after)).isEqualTo(due);
+        assertThat(policy.isDue(logged, new SnapshotPolicy.ChangeCounts(changes, 0), after))
+                .isEqualTo(due);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 100000, 599, false", "0, 100, 600, true", "1, 99, 600, true", "0, 99, 600, false"})
+    void history_counts_only_after_twelve_intervals(int live, int history, long after, boolean due) {
+        assertThat(policy.isDue(0, new SnapshotPolicy.ChangeCounts(live, history), after))
+                .isEqualTo(due);
     }
 }
