@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.grpc.Channel;
 import io.grpc.Context;
+import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -13,16 +14,12 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.v1.CallAnswers;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.Calls;
+import java.io.FilterInputStream;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +31,7 @@ final class SharedStream implements StreamObserver<CallAnswers> {
     /** A message contains no more calls when it reaches this size. Nodes accept much larger messages. */
     private static final int MAX_BYTES = 1 << 20;
 
-    private final Map<Long, CompletableFuture<ByteString>> open = new ConcurrentHashMap<>();
+    private final OpenCalls open = new OpenCalls();
     private final AtomicLong lastNumber = new AtomicLong();
 
     // What is to be sent. One thread at a time sends it, also for the others.
@@ -98,8 +95,7 @@ final class SharedStream implements StreamObserver<CallAnswers> {
      */
     <Q, R> @Nullable R call(MethodDescriptor<Q, R> method, Q request, Duration limit) {
         long number = lastNumber.incrementAndGet();
-        CompletableFuture<ByteString> response = new CompletableFuture<>();
-        open.put(number, response);
+        CompletableFuture<ByteString> response = open.add(number, limit.toNanos());
         if (end != null && open.remove(number) != null) {
             return null;
         }
@@ -115,10 +111,7 @@ final class SharedStream implements StreamObserver<CallAnswers> {
                 .build());
         sendAll();
         try {
-            return method.parseResponse(
-                    response.get(limit.toNanos(), TimeUnit.NANOSECONDS).newInput());
-        } catch (TimeoutException e) {
-            throw Status.DEADLINE_EXCEEDED.withDescription("no answer in time").asRuntimeException();
+            return method.parseResponse(new ResponseBytes(response.get()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw cancelled("the thread was interrupted");
@@ -136,6 +129,13 @@ final class SharedStream implements StreamObserver<CallAnswers> {
             if (isReplaced) {
                 boolean unused = endIfIdle();
             }
+        }
+    }
+
+    /** Tells gRPC the length of a response. Otherwise it allocates a buffer of 4 KiB to parse it. */
+    private static final class ResponseBytes extends FilterInputStream implements KnownLength {
+        ResponseBytes(ByteString bytes) {
+            super(bytes.newInput());
         }
     }
 
@@ -201,12 +201,7 @@ final class SharedStream implements StreamObserver<CallAnswers> {
     public void onError(Throwable failure) {
         Status why = Status.fromThrowable(failure);
         end = why;
-        for (Long number : List.copyOf(open.keySet())) {
-            CompletableFuture<ByteString> response = open.remove(number);
-            if (response != null) {
-                response.completeExceptionally(why.asRuntimeException());
-            }
-        }
+        open.failAll(why);
     }
 
     @Override
