@@ -49,7 +49,13 @@ final class KeyCommands {
     }
 
     private static RedisReply count(List<String> arguments, Predicate<String> test) {
-        return new RedisReply.Int(arguments.stream().skip(1).filter(test).count());
+        int count = 0;
+        for (String name : arguments.subList(1, arguments.size())) {
+            if (test.test(name)) {
+                count++;
+            }
+        }
+        return new RedisReply.Int(count);
     }
 
     private static RedisReply delete(Keyspace keyspace, List<String> arguments) {

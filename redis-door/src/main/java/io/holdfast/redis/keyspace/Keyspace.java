@@ -9,12 +9,13 @@ import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -40,21 +41,26 @@ public final class Keyspace {
 
     final KeyspaceLimits limits;
     private final KeyHolds holds;
-    private final TreeMap<String, StoredKey> keys = new TreeMap<>();
+    /** The order of this map differs between nodes, so all loops over it must sort the names. Colliding names cost O(log n), because strings are comparable. */
+    private final Map<String, StoredKey> keys = new LinkedHashMap<>();
+
     private final TreeMap<Long, StoredKey> byToken = new TreeMap<>();
     private final TreeSet<StoredKey> byDeadline = new TreeSet<>();
     /** Scripts by their hash, the oldest first. */
     private final Map<String, LoadedScript> scripts = new LinkedHashMap<>();
 
-    /** Ids of the snapshot records that have changed since {@link #takeChanges}. */
-    private final SortedSet<String> dirty = new TreeSet<>();
+    /** Ids of the snapshot records of scripts and of the revision that have changed since {@link #takeChanges}. */
+    private final Set<String> dirty = new LinkedHashSet<>();
+
+    /** Keys that have changed since then, and whether the snapshot contains them. A key that was created and deleted meanwhile is not listed. */
+    private final Map<String, Boolean> dirtyKeys = new LinkedHashMap<>();
 
     private long revision;
     private long usedBytes;
     private long nowMillis;
 
     /** Keys as they were before the running request; null if they did not exist. */
-    private final Map<String, @Nullable StoredKey> before = new TreeMap<>();
+    private Map<String, @Nullable StoredKey> before = new TreeMap<>();
 
     /** Keys that the running command has changed. */
     private final List<String> changed = new ArrayList<>();
@@ -137,7 +143,9 @@ public final class Keyspace {
     public SortedMap<String, Optional<String>> takeChanges() {
         SortedMap<String, Optional<String>> changes = new TreeMap<>();
         dirty.forEach(id -> changes.put(id, record(id)));
+        dirtyKeys.keySet().forEach(name -> changes.put(KEY_RECORD + name, record(KEY_RECORD + name)));
         dirty.clear();
+        dirtyKeys.clear();
         return changes;
     }
 
@@ -169,19 +177,19 @@ public final class Keyspace {
         });
         scripts.sort(Comparator.comparingLong(LoadedScript::revision));
         scripts.forEach(script -> keyspace.scripts.put(script.script().sha1(), script));
-        keyspace.dirty.clear();
+        keyspace.dirtyKeys.clear();
         return keyspace;
     }
 
     /** {@return the number of records that {@link #takeChanges} would return} */
     int changeCount() {
-        return dirty.size();
+        return dirty.size() + dirtyKeys.size();
     }
 
     /** {@return all snapshot records, sorted by id. Each is created when the iterator reaches it} */
     Iterable<Map.Entry<String, String>> records() {
         return () -> {
-            Stream<String> ofKeys = keys.keySet().stream().map(name -> KEY_RECORD + name);
+            Stream<String> ofKeys = keys.keySet().stream().sorted().map(name -> KEY_RECORD + name);
             Stream<String> others = Stream.concat(
                     Stream.of(REVISION_RECORD).filter(id -> revision > 0),
                     scripts.keySet().stream().sorted().map(sha1 -> SCRIPT_RECORD + sha1));
@@ -197,7 +205,7 @@ public final class Keyspace {
             return 0;
         }
         Digest digest = new Digest().add(revision);
-        keys.forEach((name, key) -> digest.add(name).add(KeyRecord.write(key)));
+        new TreeMap<>(keys).forEach((name, key) -> digest.add(name).add(KeyRecord.write(key)));
         scripts.forEach((sha1, script) -> digest.add(sha1).add(script.revision()));
         return digest.value();
     }
@@ -492,7 +500,7 @@ public final class Keyspace {
     }
 
     private void insert(StoredKey key) {
-        dirty.add(KEY_RECORD + key.name);
+        dirtyKeys.putIfAbsent(key.name, false);
         keys.put(key.name, key);
         byToken.put(key.token, key);
         if (key.deadlineMillis != KeyHolds.NO_DEADLINE) {
@@ -511,7 +519,9 @@ public final class Keyspace {
     private void drop(String name) {
         StoredKey key = keys.remove(name);
         if (key != null) {
-            dirty.add(KEY_RECORD + name);
+            if (!dirtyKeys.remove(name, false)) {
+                dirtyKeys.put(name, true);
+            }
             byToken.remove(key.token);
             byDeadline.remove(key);
             usedBytes -= key.countedBytes;
@@ -547,7 +557,7 @@ public final class Keyspace {
             } else if (key != null) {
                 countBytes(key);
                 key.revision = nextRevision();
-                dirty.add(KEY_RECORD + name);
+                dirtyKeys.putIfAbsent(name, true);
             }
         }
         changed.clear();
@@ -558,9 +568,9 @@ public final class Keyspace {
         if (before.isEmpty()) {
             return;
         }
-        // A copy, because the lock table answers with calls of holdEnded.
-        Map<String, @Nullable StoredKey> reported = new TreeMap<>(before);
-        before.clear();
+        // A new map, because the lock table answers with calls of holdEnded.
+        Map<String, @Nullable StoredKey> reported = before;
+        before = new TreeMap<>();
         reported.forEach((name, old) -> {
             StoredKey now = keys.get(name);
             if (now == null && old != null) {

@@ -167,11 +167,23 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
 
         private final KeyspaceLocks locks;
 
+        // The last key and its lock. A command needs the same one several times.
+        private String lastKey = "";
+        private Optional<LockName> lastName = Optional.empty();
+
         LockHolds(KeyspaceLocks locks) {
             this.locks = locks;
         }
 
-        private static Optional<LockName> lockName(String key) {
+        private Optional<LockName> lockName(String key) {
+            if (!key.equals(lastKey)) {
+                lastName = toLockName(key);
+                lastKey = key;
+            }
+            return lastName;
+        }
+
+        private static Optional<LockName> toLockName(String key) {
             String name = new String(key.getBytes(ISO_8859_1), UTF_8);
             // Invalid UTF-8 is replaced, so the bytes differ.
             return Bounds.name(name).isEmpty() && bytes(name).equals(key)

@@ -7,6 +7,7 @@ import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -233,5 +234,34 @@ class KeyspaceTest {
         assertThat(keyspace.execute(0, List.of("EVAL", "redis.call('publish', 'c', 'free')", "0"))
                         .messages())
                 .containsExactly(new PublishedMessage("c", "free"));
+    }
+
+    @Test
+    void a_key_that_lives_only_between_two_snapshots_has_no_record() {
+        run("SET", "brief", "a");
+        run("SET", "brief", "b");
+        run("DEL", "brief");
+
+        assertThat(keyspace.takeChanges().keySet()).noneMatch(id -> id.endsWith("brief"));
+    }
+
+    @Test
+    void the_record_of_a_saved_key_is_deleted_although_the_key_was_created_again_meanwhile() {
+        run("SET", "saved", "a");
+        keyspace.takeChanges();
+        run("DEL", "saved");
+        run("SET", "saved", "b");
+        run("DEL", "saved");
+
+        assertThat(keyspace.takeChanges().entrySet())
+                .anyMatch(it -> it.getKey().endsWith("saved") && it.getValue().isEmpty());
+    }
+
+    @Test
+    void records_are_sorted_by_name_and_not_by_age() {
+        run("SET", "b", "1");
+        run("SET", "a", "1");
+
+        assertThat(keyspace.records()).extracting(Map.Entry::getKey).hasSize(3).isSorted();
     }
 }
