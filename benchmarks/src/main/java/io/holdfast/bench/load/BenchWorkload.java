@@ -25,7 +25,9 @@ public enum BenchWorkload {
     /** Whether clients keep their leases while many more callers want locks than the service can serve. */
     W10("overload", LockSystem.Leases.class),
     /** The latency beside thousands of idle, slow and large connections to the same port. */
-    W11("crowded ports", LockSystem.Crowded.class);
+    W11("crowded ports", LockSystem.Crowded.class),
+    /** The load of W6 without a warm-up, beside leases that must not be lost. */
+    W12("fixed rate without a warm-up", LockSystem.Leases.class);
 
     private final String title;
     private final Class<?> needed;

@@ -29,6 +29,9 @@ public final class WorkloadRun {
 
     private static final int HOLDERS = 1_000;
 
+    /** So few that acquiring them is no warm-up. */
+    private static final int COLD_HOLDERS = 100;
+
     private final String name;
     private final LockSystem system;
     private final Sizes sizes;
@@ -83,6 +86,7 @@ public final class WorkloadRun {
             case W9 -> growth((LockSystem.Filling) system);
             case W10 -> overload((LockSystem.Leases) system);
             case W11 -> crowdedPorts((LockSystem.Crowded) system);
+            case W12 -> coldStart((LockSystem.Leases) system);
         }
     }
 
@@ -183,6 +187,16 @@ public final class WorkloadRun {
         Map<String, Double> figures = interval.figures("pairsPerSecond");
         figures.put("p999Ms", interval.millis(99.9));
         tell(BenchWorkload.W6, sizes.rate(), figures);
+    }
+
+    /** Measures the first seconds of a service, if this is its first workload. */
+    private void coldStart(LockSystem.Leases leases) throws Exception {
+        LockSystem.Leases.Lost lost = leases.keep(COLD_HOLDERS, LEASE_TTL_SECONDS);
+        Map<String, Double> figures = new OpenLoop(system, sizes.rate())
+                .run(0, sizes.seconds(), onMeasure)
+                .figures("pairsPerSecond");
+        figures.put("lost", (double) lost.count());
+        tell(BenchWorkload.W12, sizes.rate(), figures);
     }
 
     /** Lets many leases expire together, while other clients acquire and release locks. */
