@@ -36,7 +36,8 @@ import picocli.CommandLine.Option;
                     + " Rounds are interleaved. W1 distinct names, W2 one hot name, W3 renewed leases, W4 leader killed,"
                     + " W5 expiry lag, W6 fixed rate, W7 mass expiry, W8 reads, W9 growth (W7 and W9: only Holdfast),"
                     + " W10 a thousand renewed leases beside the callers of W1, W11 the load of W6 beside 5,600 useless"
-                    + " connections to each port (only Holdfast), W12 the load of W6 without a warm-up (name it first).",
+                    + " connections to each port (only Holdfast), W12 the load of W6 without a warm-up (name it first),"
+                    + " W13 the load of W6 beside waiting callers (only Holdfast).",
             "No other programs should run at the same time. DIR gets results.jsonl, summary.jsonl, tables.md and plots. The"
                     + " summary includes earlier rounds in DIR, so a long comparison can be made in parts.",
             "With -o json: system, workload, clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
@@ -63,7 +64,7 @@ final class CompareCommand implements Callable<Integer> {
     private List<SystemType> systems =
             Stream.of(SystemType.values()).filter(system -> !system.isVariant()).toList();
 
-    @Option(names = "--workloads", split = ",", description = "The workloads (default: all except W7 and W9 to W12).")
+    @Option(names = "--workloads", split = ",", description = "The workloads (default: all except W7 and W9 to W13).")
     private List<BenchWorkload> workloads = List.of(
             BenchWorkload.W1,
             BenchWorkload.W2,
@@ -73,7 +74,7 @@ final class CompareCommand implements Callable<Integer> {
             BenchWorkload.W6,
             BenchWorkload.W8);
 
-    @Option(names = "--clients", split = ",", description = "Callers of W1 and W10 (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--clients", split = ",", description = "Callers of W1, W10 and W13 (default: ${DEFAULT-VALUE}).")
     private List<Integer> clients = List.of(1, 16, 64, 256, 1_024);
 
     @Option(
@@ -122,7 +123,7 @@ final class CompareCommand implements Callable<Integer> {
     @Option(
             names = "--rate",
             defaultValue = "100",
-            description = "Locks acquired and released per second in W6, W11 and W12 (default: ${DEFAULT-VALUE}).")
+            description = "Locks acquired and released per second in W6 and W11 to W13 (default: ${DEFAULT-VALUE}).")
     private int rate;
 
     @Option(

@@ -27,7 +27,9 @@ public enum BenchWorkload {
     /** The latency beside thousands of idle, slow and large connections to the same port. */
     W11("crowded ports", LockSystem.Crowded.class),
     /** The load of W6 without a warm-up, beside leases that must not be lost. */
-    W12("fixed rate without a warm-up", LockSystem.Leases.class);
+    W12("fixed rate without a warm-up", LockSystem.Leases.class),
+    /** The load of W6 beside callers that wait for another lock. */
+    W13("fixed rate beside waiting callers", LockSystem.Filling.class);
 
     private final String title;
     private final Class<?> needed;

@@ -1,17 +1,21 @@
 package io.holdfast.bench.load;
 
 import io.holdfast.bench.system.BenchCaller;
+import io.holdfast.bench.system.CallerThreads;
 import io.holdfast.bench.system.LockSystem;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.ToLongFunction;
 import org.awaitility.Awaitility;
 
 /** Runs workloads on one lock service that has just started. Used by one thread. */
@@ -87,6 +91,7 @@ public final class WorkloadRun {
             case W10 -> overload((LockSystem.Leases) system);
             case W11 -> crowdedPorts((LockSystem.Crowded) system);
             case W12 -> coldStart((LockSystem.Leases) system);
+            case W13 -> waitingCallers((LockSystem.Filling) system);
         }
     }
 
@@ -282,15 +287,21 @@ public final class WorkloadRun {
     /** Measures a steady load alone, and then beside useless connections. */
     private void crowdedPorts(LockSystem.Crowded crowded) throws Exception {
         LockSystem.Leases.Lost lost = crowded.keep(HOLDERS, LEASE_TTL_SECONDS);
+        for (LockSystem.CrowdedPort port : crowded.ports()) {
+            results.accept(new BenchResult(
+                    name + ":" + port.name(),
+                    BenchWorkload.W11.name(),
+                    Crowd.IDLE + Crowd.SLOW + Crowd.LARGE,
+                    crowdedPort(port, lost)));
+        }
+    }
+
+    private Map<String, Double> crowdedPort(LockSystem.CrowdedPort port, LockSystem.Leases.Lost lost) throws Exception {
         double before = new OpenLoop(system, sizes.rate())
                 .run(sizes.warmSeconds(), sizes.seconds(), onMeasure)
                 .millis(99);
         OptionalLong memory = ProcessMemory.residentBytes(system.servers());
-        List<Crowd> crowds = new ArrayList<>();
-        try {
-            for (LockSystem.CrowdedPort port : crowded.ports()) {
-                crowds.add(Crowd.open(port));
-            }
+        try (Crowd crowd = Crowd.open(port)) {
             LoadInterval during = new OpenLoop(system, sizes.rate()).run(0, sizes.seconds(), () -> {});
             Map<String, Double> figures = new LinkedHashMap<>();
             figures.put("p99Ms", during.millis(99));
@@ -302,17 +313,37 @@ public final class WorkloadRun {
             if (memory.isPresent() && crowdedMemory.isPresent()) {
                 figures.put("moreMemoryMb", (crowdedMemory.getAsLong() - memory.getAsLong()) / 1e6);
             }
-            figures.put("reopened", sum(crowds, Crowd::reopened));
-            figures.put("largeRequests", sum(crowds, Crowd::answeredLargeRequests));
-            tell(BenchWorkload.W11, crowds.size() * (Crowd.IDLE + Crowd.SLOW + Crowd.LARGE), figures);
-        } finally {
-            for (Crowd crowd : crowds) {
-                crowd.close();
-            }
+            figures.put("reopened", (double) crowd.reopened());
+            figures.put("largeRequests", (double) crowd.answeredLargeRequests());
+            return figures;
         }
     }
 
-    private static double sum(List<Crowd> crowds, ToLongFunction<Crowd> figure) {
-        return crowds.stream().mapToLong(figure).sum();
+    /** Measures a steady load while more and more other callers wait for a lock that is never released. */
+    private void waitingCallers(LockSystem.Filling filling) throws Exception {
+        filling.fill("w13/", 1, System.nanoTime() + TimeUnit.HOURS.toNanos(3));
+        long otherLeases = filling.leases();
+        ExecutorService threads = Executors.newThreadPerTaskExecutor(CallerThreads.threads());
+        List<Future<?>> waiters = new ArrayList<>();
+        try {
+            for (int count : new TreeSet<>(sizes.clients())) {
+                while (waiters.size() < count) {
+                    BenchCaller caller = system.caller(waiters.size());
+                    waiters.add(threads.submit(() -> caller.acquire("w13/0")));
+                }
+                Awaitility.await("all callers wait")
+                        .atMost(60, TimeUnit.SECONDS)
+                        .until(() -> filling.leases() >= otherLeases + count);
+                Map<String, Double> figures = new OpenLoop(system, sizes.rate())
+                        .run(sizes.warmSeconds(), sizes.seconds(), onMeasure)
+                        .figures("pairsPerSecond");
+                figures.put("failedWaiters", (double)
+                        waiters.stream().filter(Future::isDone).count());
+                tell(BenchWorkload.W13, count, figures);
+            }
+        } finally {
+            threads.shutdownNow();
+            threads.close();
+        }
     }
 }

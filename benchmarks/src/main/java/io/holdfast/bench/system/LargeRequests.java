@@ -36,7 +36,7 @@ final class LargeRequests {
 
     static CrowdedPort grpc(InetSocketAddress port) {
         String prefix = "x".repeat(API_BYTES);
-        return new CrowdedPort(port, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", () -> {
+        return new CrowdedPort("client", port, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", () -> {
             ManagedChannel channel = Grpc.newChannelBuilder(
                             "dns:///" + port.getHostString() + ":" + port.getPort(),
                             InsecureChannelCredentials.create())
@@ -61,12 +61,12 @@ final class LargeRequests {
         byte[] message = ByteBuffer.allocate(Integer.BYTES + RAFT_BYTES)
                 .putInt(RAFT_BYTES)
                 .array();
-        return new CrowdedPort(port, "\0\1\0\0\0", () -> send(port, message));
+        return new CrowdedPort("raft", port, "\0\1\0\0\0", () -> send(port, message));
     }
 
     static CrowdedPort redis(InetSocketAddress port) {
         String value = "x".repeat(REDIS_BYTES);
-        return new CrowdedPort(port, "*2\r\n$" + REDIS_BYTES + "\r\nx", () -> {
+        return new CrowdedPort("redis", port, "*2\r\n$" + REDIS_BYTES + "\r\nx", () -> {
             String key = "crowd/" + ThreadLocalRandom.current().nextInt(1_000, 10_000);
             String command = "*5\r\n$3\r\nSET\r\n$" + key.length() + "\r\n" + key + "\r\n$" + REDIS_BYTES + "\r\n"
                     + value + "\r\n$2\r\nPX\r\n$4\r\n1000\r\n";
@@ -80,7 +80,7 @@ final class LargeRequests {
         byte[] request = (start + "Content-Type: application/json\r\nContent-Length: " + body.length() + "\r\n\r\n"
                         + body)
                 .getBytes(US_ASCII);
-        return new CrowdedPort(port, start + "X-Slow: x", () -> send(port, request));
+        return new CrowdedPort("http", port, start + "X-Slow: x", () -> send(port, request));
     }
 
     /** Sends a request on a new connection, and waits for the first byte of the answer. */

@@ -92,18 +92,19 @@ public interface LockSystem {
 
     /** A lock service whose clients are measured beside thousands of useless connections. */
     interface Crowded extends Leases {
-        /** {@return the ports that are crowded} */
+        /** {@return the ports that are crowded, one after the other} */
         List<CrowdedPort> ports();
     }
 
     /**
      * A port, and how to disturb it.
      *
+     * @param name tells the results for different ports apart
      * @param address of the port
      * @param endlessRequest the beginning of a request, a character for each byte; the last one can be repeated without an end
      * @param largestRequest sends the largest request that the server accepts, and waits for the answer
      */
-    record CrowdedPort(InetSocketAddress address, String endlessRequest, Request largestRequest) {
+    record CrowdedPort(String name, InetSocketAddress address, String endlessRequest, Request largestRequest) {
         /** A request to a server. */
         @FunctionalInterface
         public interface Request {
