@@ -116,9 +116,13 @@ public final class FakeCluster extends LockServiceGrpc.LockServiceImplBase imple
 
     /** Creates a client of these nodes. */
     public static HoldfastClient client(Endpoints nodes, ClientClock clock) {
+        return client(nodes, clock, Duration.ofSeconds(2));
+    }
+
+    public static HoldfastClient client(Endpoints nodes, ClientClock clock, Duration timeout) {
         return HoldfastClient.builder()
                 .endpoints(List.of("n1:1"))
-                .timeout(Duration.ofSeconds(2))
+                .timeout(timeout)
                 .ports(new ClientPorts(clock, Agenda.thread(), nodes, AsyncCalls.threads()))
                 .build();
     }

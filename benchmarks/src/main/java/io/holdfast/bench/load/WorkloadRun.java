@@ -330,6 +330,7 @@ public final class WorkloadRun {
                 while (waiters.size() < count) {
                     BenchCaller caller = system.caller(waiters.size());
                     waiters.add(threads.submit(() -> caller.acquire("w13/0")));
+                    Thread.sleep(1); // all at once would be an overload, which W10 measures
                 }
                 Awaitility.await("all callers wait")
                         .atMost(60, TimeUnit.SECONDS)

@@ -1,5 +1,6 @@
 package io.holdfast.client.internal.acquire;
 
+import io.grpc.MethodDescriptor;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.ClientObserver;
 import io.holdfast.client.Holder;
@@ -300,7 +301,7 @@ public final class LockAcquirer {
             if (isSet) {
                 AcquireAllRequest message =
                         request.toBuilder().setBlockMs(blockMillis).build();
-                return router.call(LockServiceGrpc.getAcquireAllMethod(), message, blockNanos, search);
+                return call(LockServiceGrpc.getAcquireAllMethod(), message, blockNanos);
             }
             AcquireRequest message = AcquireRequest.newBuilder()
                     .setOwner(request.getOwner())
@@ -313,9 +314,15 @@ public final class LockAcquirer {
                     .setOwnerLabel(request.getOwnerLabel())
                     .setAllowDeadlock(request.getAllowDeadlock())
                     .build();
-            Router.Answered<AcquireResponse> answered =
-                    router.call(LockServiceGrpc.getAcquireMethod(), message, blockNanos, search);
+            Router.Answered<AcquireResponse> answered = call(LockServiceGrpc.getAcquireMethod(), message, blockNanos);
             return new Router.Answered<>(asSet(answered.response()), answered.sent());
+        }
+
+        private <Q, R> Router.Answered<R> call(MethodDescriptor<Q, R> method, Q message, long blockNanos)
+                throws InterruptedException {
+            return isQueued
+                    ? router.callAgain(method, message, blockNanos, search)
+                    : router.call(method, message, blockNanos, search);
         }
 
         private static AcquireAllResponse asSet(AcquireResponse response) {

@@ -150,6 +150,13 @@ public final class Router implements AutoCloseable {
         }
     }
 
+    /** Like {@link #call}, for a request that renews a place in a queue. As other renewals, it does not wait behind new calls. */
+    public <Q, R> Answered<R> callAgain(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration patience)
+            throws InterruptedException {
+        requireOneCluster(patience);
+        return repeat(method, request, blockNanos, patience);
+    }
+
     private <Q, R> Answered<R> repeat(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration patience)
             throws InterruptedException {
         RetrySchedule schedule = new RetrySchedule(clock, blockNanos, patience.toNanos());
