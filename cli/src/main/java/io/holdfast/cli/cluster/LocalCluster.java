@@ -149,7 +149,7 @@ public final class LocalCluster {
         if (!missing.isEmpty()) {
             messages.accept("starting "
                     + missing.stream().map(LocalNode::id).collect(Collectors.joining(", "))
-                    + ", which takes some seconds");
+                    + ", which takes a few seconds");
         }
         Map<LocalNode, Process> started = new LinkedHashMap<>();
         for (LocalNode node : missing) {

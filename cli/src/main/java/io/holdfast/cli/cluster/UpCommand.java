@@ -72,7 +72,7 @@ public final class UpCommand implements Callable<ExitCode> {
                         + "\nendpoints  " + up.endpoints()
                         + up.console().map(it -> "\nconsole    " + it).orElse("")
                         + "\nfolder     " + cluster.root()
-                        + "\ntry        " + ShellWords.program() + " acquire orders/42 --ttl 5m"
+                        + "\ntry        " + ShellWords.program() + " acquire my-lock --ttl 30s"
                         + (data.isDefault() ? "" : " --endpoints " + up.endpoints()));
     }
 }

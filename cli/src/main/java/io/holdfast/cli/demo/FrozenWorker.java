@@ -57,7 +57,7 @@ public final class FrozenWorker {
             long frozenAt = System.nanoTime();
             a.freeze();
             a.allowWrite();
-            lines.accept("A is frozen (SIGSTOP) just before it writes, as by a long garbage collection");
+            lines.accept("A is frozen (SIGSTOP) just before it writes, to simulate a long garbage collection");
             disturbance.run();
             long tokenOfB = sellAsB(isGuarded);
             require(tokenOfB > tokenOfA, "the next token, " + tokenOfB + ", is not greater");
