@@ -3,7 +3,7 @@ package io.holdfast.client;
 import java.time.Duration;
 
 /**
- * The terms with which a lock is requested and held.
+ * The mode, the published value and the lock-delay with which a lock is requested and held.
  *
  * @param mode exclusive, shared, or permits of a semaphore
  * @param value what the holder publishes, up to 4,096 bytes of UTF-8; in an election, the address of the leader

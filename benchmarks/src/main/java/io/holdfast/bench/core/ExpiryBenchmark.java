@@ -18,7 +18,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What the end of a lease costs. Each passes 100 ms of lease time, so the store is filled anew before the leases in it end too. */
+/** Measures the time to expire a lease. Each passes 100 ms of lease time, so the store is filled anew before the leases in it end too. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

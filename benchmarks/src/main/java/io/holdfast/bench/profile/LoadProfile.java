@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What the nodes spent under one load, all nodes together.
+ * The resources that all nodes together used under one load.
  *
  * @param system the lock service
  * @param workload the workload, {@code W1} …

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What Linux has counted for the processes of the nodes since their start. Unlike wall-clock times, these counters hardly depend on what else runs on the machine.
+ * The resource counters of Linux for the processes of the nodes since their start. Unlike wall-clock times, these counters hardly depend on what else runs on the machine.
  *
  * @param cpuNanos the processor time in ns by the name of the thread; threads whose names differ only in a number are one
  * @param switches how often a thread had to wait or was interrupted

@@ -10,7 +10,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.util.Optional;
 
-/** The stock of a {@link StockService}, over HTTP. */
+/** An HTTP client for the {@link StockService} of the demo. */
 final class HttpStock implements Stock {
     private static final int OK = 200;
 

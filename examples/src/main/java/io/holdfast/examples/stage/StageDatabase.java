@@ -10,7 +10,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Optional;
 
-/** A PostgreSQL database with a schema for the stories, which is dropped at the end. Thread safe. */
+/** A PostgreSQL database with a schema for the example programs, which is dropped at the end. Thread safe. */
 final class StageDatabase implements AutoCloseable {
     private static final String SCHEMA = "holdfast_examples";
 

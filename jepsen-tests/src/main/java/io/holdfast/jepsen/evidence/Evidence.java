@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Everything that is known about a run.
+ * The recorded data of a run, which the checkers read.
  *
  * @param history what clients did and saw
  * @param events what each watcher received, by its name; {@link #OBSERVER} received all events from the beginning

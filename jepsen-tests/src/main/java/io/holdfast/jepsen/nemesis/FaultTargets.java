@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Everything that a nemesis may disturb.
+ * The parts of a test cluster in which a nemesis can cause faults.
  *
  * @param cluster the nodes
  * @param network connects all hosts

@@ -8,7 +8,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** What the locks of a run protect. */
+/** The resources that the locks of a run protect. */
 final class ProtectedResources implements AutoCloseable {
     private final Map<Workload, String> addresses = new EnumMap<>(Workload.class);
     private final List<Runnable> ends = new ArrayList<>();

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Everything that decides a run, except for the machine.
+ * The settings of one run of the fault harness.
  *
  * @param workloads what clients do at the same time
  * @param nemeses the faults; may be empty

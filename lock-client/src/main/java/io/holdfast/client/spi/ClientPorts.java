@@ -3,7 +3,7 @@ package io.holdfast.client.spi;
 import java.util.concurrent.Executor;
 
 /**
- * What a client needs from its process.
+ * The clock, threads and connections that a client uses.
  *
  * @param clock the clocks for all deadlines and pauses
  * @param agenda the thread that renews leases; closed with the client

@@ -1,7 +1,7 @@
 package io.holdfast.server.grpc;
 
 /**
- * What this node says about itself in responses.
+ * The data that identifies this node in its responses.
  *
  * @param cluster name of the cluster
  * @param nodeId id of the node

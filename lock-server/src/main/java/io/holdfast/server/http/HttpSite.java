@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the connections of an HTTP port have in common.
+ * The objects that all connections of an HTTP port share.
  *
  * @param methods the gRPC methods by their full names
  * @param files the console

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** Who listens to which channels and waits for which locks on this node. Safe for use by many threads. */
+/** Tracks the Redis clients of this node that subscribe to channels or wait for locks. Safe for use by many threads. */
 public final class Subscriptions {
     private final Map<String, Set<Subscriber>> byChannel = new ConcurrentHashMap<>();
     private final Map<String, Set<Subscriber>> byPattern = new ConcurrentHashMap<>();

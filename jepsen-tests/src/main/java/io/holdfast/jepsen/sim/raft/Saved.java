@@ -3,7 +3,7 @@ package io.holdfast.jepsen.sim.raft;
 import io.holdfast.jepsen.sim.world.SeededRandom;
 
 /**
- * What a peer has on its disk.
+ * The Raft state that a simulated node has on its disk.
  *
  * @param term the latest term that it knows
  * @param votedFor its vote in that term, or {@link RaftPeer#NOBODY}

@@ -6,7 +6,7 @@ import io.holdfast.client.spi.ClientClock;
 import java.util.concurrent.Executor;
 
 /**
- * What the renewal of all leases of a client shares.
+ * The clock, threads and sender with which a client renews all its leases.
  *
  * @param clock the clock of all deadlines
  * @param agenda the thread on which leases are renewed
