@@ -2,6 +2,7 @@ package io.holdfast.statemachine.ratis;
 
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
+import io.holdfast.statemachine.ratis.members.LogProgress;
 import io.holdfast.statemachine.ratis.members.PeerProbe;
 import java.io.IOException;
 import java.time.Duration;
@@ -131,21 +132,23 @@ final class LeaderWatch implements AutoCloseable {
                 .filter(it -> !it.getId().equals(peer.getId()) && !it.getId().equals(server.getId()))
                 .toList();
         try (PeerProbe probe = new PeerProbe(config)) {
-            Map<String, TermIndex> entries = probe.lastEntries(others, PROBE_TIMEOUT);
-            TermIndex own = division.getRaftLog().getLastEntryTermIndex();
+            Map<String, LogProgress> progress = probe.progress(others, PROBE_TIMEOUT);
+            TermIndex last = division.getRaftLog().getLastEntryTermIndex();
+            LogProgress own = last == null
+                    ? null
+                    : new LogProgress(last, division.getInfo().getLastAppliedIndex());
             return others.stream()
                     .map(it -> it.getId().toString())
-                    .filter(id -> isEarlierCandidate(id, entries.get(id), config.nodeId(), own))
+                    .filter(id -> isEarlierCandidate(id, progress.get(id), config.nodeId(), own))
                     .count();
         }
     }
 
     /**
-     * The follower with the newer log comes first. The other one would not get its vote, and after a lost election Ratis starts the next one only after a timeout. If the logs are equal or unknown, the ids decide.
+     * The better candidate comes first, because after a lost election Ratis starts the next one only after a timeout. If both are equal or one is unknown, the ids decide.
      */
-    static boolean isEarlierCandidate(
-            String id, @Nullable TermIndex lastEntry, String ownId, @Nullable TermIndex ownLastEntry) {
-        int byLog = lastEntry == null || ownLastEntry == null ? 0 : lastEntry.compareTo(ownLastEntry);
+    static boolean isEarlierCandidate(String id, @Nullable LogProgress other, String ownId, @Nullable LogProgress own) {
+        int byLog = other == null || own == null ? 0 : LogProgress.AS_CANDIDATE.compare(other, own);
         return byLog == 0 ? id.compareTo(ownId) < 0 : byLog > 0;
     }
 

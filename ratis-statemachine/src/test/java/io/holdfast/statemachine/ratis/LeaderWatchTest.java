@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.statemachine.ratis.Replicas.Replica;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
+import io.holdfast.statemachine.ratis.members.LogProgress;
 import io.holdfast.statemachine.ratis.members.PeerProbe;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,19 +40,19 @@ class LeaderWatchTest {
 
     @Test
     void the_follower_with_the_newer_log_is_the_first_candidate() {
-        TermIndex older = TermIndex.valueOf(2, 7);
+        LogProgress older = caughtUp(2, 7);
 
-        assertThat(LeaderWatch.isEarlierCandidate("n3", TermIndex.valueOf(2, 8), "n2", older))
+        assertThat(LeaderWatch.isEarlierCandidate("n3", caughtUp(2, 8), "n2", older))
                 .isTrue();
-        assertThat(LeaderWatch.isEarlierCandidate("n3", TermIndex.valueOf(3, 5), "n2", older))
+        assertThat(LeaderWatch.isEarlierCandidate("n3", caughtUp(3, 5), "n2", older))
                 .isTrue();
-        assertThat(LeaderWatch.isEarlierCandidate("n2", older, "n3", TermIndex.valueOf(2, 8)))
+        assertThat(LeaderWatch.isEarlierCandidate("n2", older, "n3", caughtUp(2, 8)))
                 .isFalse();
     }
 
     @Test
     void the_ids_decide_if_the_logs_are_equal_or_unknown() {
-        TermIndex entry = TermIndex.valueOf(2, 7);
+        LogProgress entry = caughtUp(2, 7);
 
         assertThat(LeaderWatch.isEarlierCandidate("n2", entry, "n3", entry)).isTrue();
         assertThat(LeaderWatch.isEarlierCandidate("n3", entry, "n2", entry)).isFalse();
@@ -65,15 +66,33 @@ class LeaderWatchTest {
                 PeerProbe probe = new PeerProbe(replicas.config("n2"))) {
             replicas.startAll();
             replicas.commit();
+            replicas.commit();
             long committed = replicas.leader().appliedIndex();
             replicas.agreement();
             replicas.stop(replicas.get("n1"));
 
-            Map<String, TermIndex> entries =
-                    probe.lastEntries(RaftSettings.group(replicas.config("n2")).getPeers(), PATIENCE);
+            Map<String, LogProgress> entries =
+                    probe.progress(RaftSettings.group(replicas.config("n2")).getPeers(), PATIENCE);
 
             assertThat(entries).containsOnlyKeys("n2", "n3");
-            assertThat(entries.values()).allMatch(it -> it.getIndex() >= committed);
+            assertThat(entries.values())
+                    .allMatch(it -> it.lastEntry().getIndex() >= committed && it.appliedIndex() >= committed - 1);
         }
+    }
+
+    @Test
+    void a_follower_that_still_replays_its_log_comes_last_unless_its_log_is_newer() {
+        LogProgress replaying = new LogProgress(TermIndex.valueOf(2, 9_000), 100);
+
+        assertThat(LeaderWatch.isEarlierCandidate("n2", replaying, "n3", caughtUp(2, 9_000)))
+                .isFalse();
+        assertThat(LeaderWatch.isEarlierCandidate("n3", caughtUp(2, 9_000), "n2", replaying))
+                .isTrue();
+        assertThat(LeaderWatch.isEarlierCandidate("n3", replaying, "n2", caughtUp(2, 8_999)))
+                .isTrue();
+    }
+
+    private static LogProgress caughtUp(long term, long index) {
+        return new LogProgress(TermIndex.valueOf(term, index), index - 1);
     }
 }

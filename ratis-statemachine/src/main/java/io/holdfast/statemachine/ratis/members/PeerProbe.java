@@ -105,14 +105,13 @@ public final class PeerProbe implements AutoCloseable {
         return ClientProtoUtils.toGroupListReply(reply.getGroupListReply()).getGroupIds();
     }
 
-    /** {@return the last log entry of each node that answers in time and has one, by node id} */
-    public Map<String, TermIndex> lastEntries(Collection<RaftPeer> nodes, Duration timeout)
-            throws InterruptedException {
-        Map<String, TermIndex> entries = new ConcurrentHashMap<>();
+    /** {@return the progress of each node that answers in time and has a log entry, by node id} */
+    public Map<String, LogProgress> progress(Collection<RaftPeer> nodes, Duration timeout) throws InterruptedException {
+        Map<String, LogProgress> entries = new ConcurrentHashMap<>();
         CountDownLatch open = new CountDownLatch(nodes.size());
         for (RaftPeer node : nodes) {
             Thread.ofVirtual().name("holdfast-probe").start(() -> {
-                lastEntry(node).ifPresent(it -> entries.put(node.getId().toString(), it));
+                progressOf(node).ifPresent(it -> entries.put(node.getId().toString(), it));
                 open.countDown();
             });
         }
@@ -120,10 +119,14 @@ public final class PeerProbe implements AutoCloseable {
         return Map.copyOf(entries);
     }
 
-    private Optional<TermIndex> lastEntry(RaftPeer node) {
+    private Optional<LogProgress> progressOf(RaftPeer node) {
         try (PeerConnection connection = PeerConnection.open(node.getAddress(), tls, TIMEOUT)) {
             LogInfoProto log = groupInfo(connection, node.getId()).getLogInfoProto();
-            return log.hasLastEntry() ? Optional.of(TermIndex.valueOf(log.getLastEntry())) : Optional.empty();
+            return log.hasLastEntry()
+                    ? Optional.of(new LogProgress(
+                            TermIndex.valueOf(log.getLastEntry()),
+                            log.getApplied().getIndex()))
+                    : Optional.empty();
         } catch (IOException | RuntimeException e) {
             LOG.debug("{} did not report its last log entry", node.getId(), e);
             return Optional.empty();
