@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
                     + " Rounds are interleaved. W1 distinct names, W2 one hot name, W3 renewed leases, W4 leader killed,"
                     + " W5 expiry lag, W6 fixed rate, W7 mass expiry, W8 reads, W9 growth (W7 and W9: only Holdfast),"
                     + " W10 a thousand renewed leases beside the callers of W1, W11 the load of W6 beside 5,600 useless"
-                    + " connections to each port (only Holdfast), W12 the load of W6 without a warm-up (name it first),"
+                    + " connections to each port (only Holdfast), W12 the load of W6 without a warm-up (list it first),"
                     + " W13 the load of W6 beside waiting callers (only Holdfast).",
             "No other programs should run at the same time. DIR gets results.jsonl, summary.jsonl, tables.md and plots. The"
                     + " summary includes earlier rounds in DIR, so a long comparison can be made in parts.",

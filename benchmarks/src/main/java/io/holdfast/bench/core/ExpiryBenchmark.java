@@ -18,7 +18,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Measures the time to expire a lease. Each passes 100 ms of lease time, so the store is filled anew before the leases in it end too. */
+/** Measures the time to expire a lease. Each call advances the lease time by 100 ms, so the store is filled again before its other leases expire. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

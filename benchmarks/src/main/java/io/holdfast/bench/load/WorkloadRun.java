@@ -33,7 +33,7 @@ public final class WorkloadRun {
 
     private static final int HOLDERS = 1_000;
 
-    /** So few that acquiring them is no warm-up. */
+    /** A small number, so that acquiring these locks does not warm up the nodes. */
     private static final int COLD_HOLDERS = 100;
 
     private final String name;

@@ -42,7 +42,7 @@ final class LeaderWatch implements AutoCloseable {
 
     private static final Duration PAUSE = Duration.ofMillis(100);
 
-    /** How long to wait until the other followers report their last log entries. */
+    /** How long to wait until the other followers report their progress. */
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(150);
 
     private final RaftNodeConfig config;
@@ -125,7 +125,7 @@ final class LeaderWatch implements AutoCloseable {
         return silenceMillis() >= requiredMillis;
     }
 
-    /** Asks the other followers for their logs, and counts those that become candidates before this node. */
+    /** Asks the other followers for their progress, and counts those that become candidates before this node. */
     private long earlierCandidates(RaftPeer peer) throws IOException, InterruptedException {
         RaftServer.Division division = server.getDivision(groupId);
         List<RaftPeer> others = division.getRaftConf().getCurrentPeers().stream()

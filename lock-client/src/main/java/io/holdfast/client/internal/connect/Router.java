@@ -150,7 +150,7 @@ public final class Router implements AutoCloseable {
         }
     }
 
-    /** Like {@link #call}, for a request that renews a place in a queue. As other renewals, it does not wait behind new calls. */
+    /** Like {@link #call}, for a request that renews a place in a queue. Like other renewals, it does not wait behind new calls. */
     public <Q, R> Answered<R> callAgain(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration patience)
             throws InterruptedException {
         requireOneCluster(patience);
