@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param name the lock
  * @param owner the owner of a one-shot lease, or the session's id in hexadecimal
  * @param isSession whether {@code owner} is a session
- * @param ownerLabel describes the holder for people; can be empty
+ * @param ownerLabel the label that its client has set; can be empty
  * @param token the fencing token of the grant
  * @param logIndex the log index of the entry that granted it
  * @param ttl the TTL of the lease
@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param remaining the time until the lease expires, in lease time
  * @param terms mode, value and lock delay
  * @param notice present if the lock is being revoked
+ * @param ownerDescription describes the holder for people: the label; or, if a Java program has set none, its user, host, process id and name
  */
 public record Holder(
         String name,
@@ -30,7 +31,38 @@ public record Holder(
         Duration held,
         Duration remaining,
         Terms terms,
-        Optional<Notice> notice) {
+        Optional<Notice> notice,
+        String ownerDescription) {
+    /**
+     * Creates a value that is described by its label.
+     *
+     * @param name see the record
+     * @param owner see the record
+     * @param isSession see the record
+     * @param ownerLabel see the record
+     * @param token see the record
+     * @param logIndex see the record
+     * @param ttl see the record
+     * @param held see the record
+     * @param remaining see the record
+     * @param terms see the record
+     * @param notice see the record
+     */
+    public Holder(
+            String name,
+            String owner,
+            boolean isSession,
+            String ownerLabel,
+            long token,
+            long logIndex,
+            Duration ttl,
+            Duration held,
+            Duration remaining,
+            Terms terms,
+            Optional<Notice> notice) {
+        this(name, owner, isSession, ownerLabel, token, logIndex, ttl, held, remaining, terms, notice, ownerLabel);
+    }
+
     /** {@code remaining} of a hold that does not expire: the most ms that fit into 2^63 − 1 ns. */
     private static final Duration NO_EXPIRY = Duration.ofMillis(Long.MAX_VALUE / 1_000_000);
 
@@ -42,7 +74,7 @@ public record Holder(
     /** Describes the holder in an error message. */
     String description() {
         String id = (isSession ? "session " : "owner ") + owner;
-        return (ownerLabel.isEmpty() ? id : ownerLabel + " (" + id + ")") + " for " + seconds(held)
+        return (ownerDescription.isEmpty() ? id : ownerDescription + " (" + id + ")") + " for " + seconds(held)
                 + (canExpire() ? ", expires in " + seconds(remaining) + " unless renewed" : ", does not expire")
                 + ", token " + token;
     }

@@ -7,9 +7,33 @@ package io.holdfast.client;
  * @param value what the leader publishes; can be empty
  * @param owner the leader
  * @param isSession whether the owner is a session; then {@code owner} is its id, 32 hexadecimal digits
- * @param ownerLabel describes the leader for people
+ * @param ownerLabel the label that its client has set; can be empty
  * @param token the leader's fencing token, which is greater than that of each earlier leader
  * @param logIndex the log index of this state
+ * @param ownerDescription describes the leader for people: the label; or, if a Java program has set none, its user, host, process id and name
  */
 public record Leader(
-        String name, String value, String owner, boolean isSession, String ownerLabel, long token, long logIndex) {}
+        String name,
+        String value,
+        String owner,
+        boolean isSession,
+        String ownerLabel,
+        long token,
+        long logIndex,
+        String ownerDescription) {
+    /**
+     * Creates a value that is described by its label.
+     *
+     * @param name see the record
+     * @param value see the record
+     * @param owner see the record
+     * @param isSession see the record
+     * @param ownerLabel see the record
+     * @param token see the record
+     * @param logIndex see the record
+     */
+    public Leader(
+            String name, String value, String owner, boolean isSession, String ownerLabel, long token, long logIndex) {
+        this(name, value, owner, isSession, ownerLabel, token, logIndex, ownerLabel);
+    }
+}

@@ -69,7 +69,14 @@ public final class LeaderStream implements Watch.Source<Optional<Leader>> {
                 .max(Comparator.comparingLong(Hold::getToken))
                 .map(ResponseReader::holder)
                 .map(it -> new Leader(
-                        name, it.terms().value(), it.owner(), it.isSession(), it.ownerLabel(), it.token(), index));
+                        name,
+                        it.terms().value(),
+                        it.owner(),
+                        it.isSession(),
+                        it.ownerLabel(),
+                        it.token(),
+                        index,
+                        it.ownerDescription()));
         events = new EventStream(router, clock, WatchRequest.ofName(name).from(index + 1), interrupted);
         return leader;
     }
@@ -96,6 +103,7 @@ public final class LeaderStream implements Watch.Source<Optional<Leader>> {
                 event.isSession(),
                 event.ownerLabel(),
                 event.token(),
-                event.logIndex());
+                event.logIndex(),
+                event.ownerDescription());
     }
 }

@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param name the lock; empty for an event of a session
  * @param owner the holder, the waiting client, or the session
  * @param isSession whether the owner is a session; then {@code owner} is its id, 32 hexadecimal digits
- * @param ownerLabel describes the owner for people
+ * @param ownerLabel the label that its client has set; can be empty
  * @param token the token of the hold
  * @param tokenBefore with CONVERTED and HANDED_OFF: the previous token, which is no longer valid
  * @param mode with ACQUIRED, CONVERTED, HANDED_OFF and QUEUED: {@code EXCLUSIVE}, {@code SHARED} or {@code SEMAPHORE}
@@ -25,6 +25,7 @@ import java.util.Optional;
  * @param reason with REVOKING: why, in words
  * @param by with REVOKING: who revokes the lock
  * @param time when it happened, by the leader's wall clock; empty if it was not recorded. Use it only for display, because that clock can be wrong or set back. The order of events is that of {@code logIndex}
+ * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user, host, process id and name
  */
 public record LockEvent(
         long logIndex,
@@ -45,7 +46,74 @@ public record LockEvent(
         String ownerBefore,
         String reason,
         String by,
-        Optional<Instant> time) {
+        Optional<Instant> time,
+        String ownerDescription) {
+    /**
+     * Creates a value that is described by its label.
+     *
+     * @param logIndex see the record
+     * @param number see the record
+     * @param leaseTimeNanos see the record
+     * @param kind see the record
+     * @param name see the record
+     * @param owner see the record
+     * @param isSession see the record
+     * @param ownerLabel see the record
+     * @param token see the record
+     * @param tokenBefore see the record
+     * @param mode see the record
+     * @param value see the record
+     * @param permits see the record
+     * @param permitsLeft see the record
+     * @param left see the record
+     * @param ownerBefore see the record
+     * @param reason see the record
+     * @param by see the record
+     * @param time see the record
+     */
+    public LockEvent(
+            long logIndex,
+            int number,
+            long leaseTimeNanos,
+            Kind kind,
+            String name,
+            String owner,
+            boolean isSession,
+            String ownerLabel,
+            long token,
+            long tokenBefore,
+            String mode,
+            String value,
+            int permits,
+            int permitsLeft,
+            String left,
+            String ownerBefore,
+            String reason,
+            String by,
+            Optional<Instant> time) {
+        this(
+                logIndex,
+                number,
+                leaseTimeNanos,
+                kind,
+                name,
+                owner,
+                isSession,
+                ownerLabel,
+                token,
+                tokenBefore,
+                mode,
+                value,
+                permits,
+                permitsLeft,
+                left,
+                ownerBefore,
+                reason,
+                by,
+                time,
+                ownerLabel);
+    }
+
     /**
      * Creates an event without a time.
      *

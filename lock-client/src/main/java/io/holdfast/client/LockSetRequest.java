@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param owner who will hold the locks
  * @param ttl how long the lease of a one-shot owner lasts without a renewal, 100 ms to 24 h; a session has its own
  * @param patience how long to wait in the queues; zero does not wait, {@link LockRequest#FOREVER} has no limit
- * @param label describes the holder for people, up to 256 bytes; if empty, it is {@code user@host pid application}
+ * @param label describes the holder for people, up to 256 bytes; if empty, people see user, host, process id and name of this program
  * @param requestId as in {@link LockRequest}
  * @param allowsDeadlock as in {@link LockRequest}
  */

@@ -55,10 +55,11 @@ public sealed interface PastHolders {
      *
      * @param owner the owner of a one-shot lease, or the session's id in hexadecimal
      * @param isSession whether {@code owner} is a session
-     * @param ownerLabel describes the owner for people; can be empty
+     * @param ownerLabel the label that its client has set; can be empty
      * @param token the token of the hold; divided by 65,536 it is the log index of the entry that granted it
      * @param ending how it ended; empty while it is held
      * @param acquiredAt when it was granted, by the leader's clock; empty if unknown
+     * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user, host, process id and name
      */
     record PastHold(
             String owner,
@@ -66,7 +67,28 @@ public sealed interface PastHolders {
             String ownerLabel,
             long token,
             Optional<Ending> ending,
-            Optional<Instant> acquiredAt) {
+            Optional<Instant> acquiredAt,
+            String ownerDescription) {
+        /**
+         * Creates a value that is described by its label.
+         *
+         * @param owner see the record
+         * @param isSession see the record
+         * @param ownerLabel see the record
+         * @param token see the record
+         * @param ending see the record
+         * @param acquiredAt see the record
+         */
+        public PastHold(
+                String owner,
+                boolean isSession,
+                String ownerLabel,
+                long token,
+                Optional<Ending> ending,
+                Optional<Instant> acquiredAt) {
+            this(owner, isSession, ownerLabel, token, ending, acquiredAt, ownerLabel);
+        }
+
         /**
          * Creates a hold that was granted at an unknown time.
          *

@@ -7,13 +7,14 @@ import java.time.Duration;
  *
  * @param id its id, 32 hexadecimal digits. It is secret, because it permits to close the session and to release its locks; empty in lists
  * @param handle identifies the session for people, 16 hexadecimal digits; not secret
- * @param ownerLabel describes the session for people
+ * @param ownerLabel the label that its client has set; can be empty
  * @param ttl its TTL
  * @param remaining the time until its lease expires, in lease time
  * @param holds the number of its locks
  * @param waits the number of locks for which it waits
  * @param metadata more information from its client; can be empty
  * @param namespace the namespace whose limit of sessions counts; can be empty
+ * @param ownerDescription describes the session for people: the label; or, if a Java program has set none, its user, host, process id and name
  */
 public record SessionInfo(
         String id,
@@ -24,4 +25,31 @@ public record SessionInfo(
         int holds,
         int waits,
         String metadata,
-        String namespace) {}
+        String namespace,
+        String ownerDescription) {
+    /**
+     * Creates a value that is described by its label.
+     *
+     * @param id see the record
+     * @param handle see the record
+     * @param ownerLabel see the record
+     * @param ttl see the record
+     * @param remaining see the record
+     * @param holds see the record
+     * @param waits see the record
+     * @param metadata see the record
+     * @param namespace see the record
+     */
+    public SessionInfo(
+            String id,
+            String handle,
+            String ownerLabel,
+            Duration ttl,
+            Duration remaining,
+            int holds,
+            int waits,
+            String metadata,
+            String namespace) {
+        this(id, handle, ownerLabel, ttl, remaining, holds, waits, metadata, namespace, ownerLabel);
+    }
+}

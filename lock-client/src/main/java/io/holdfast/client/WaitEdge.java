@@ -5,12 +5,14 @@ package io.holdfast.client;
  *
  * @param waiter the waiting client: the owner of a one-shot lease, or the session's id in hexadecimal
  * @param waiterIsSession whether {@code waiter} is a session
- * @param waiterLabel describes it for people; can be empty
+ * @param waiterLabel the label that its client has set; can be empty
  * @param name the lock for which it waits
  * @param blocker the client for which it waits
  * @param blockerIsSession whether {@code blocker} is a session
- * @param blockerLabel describes it for people; can be empty
+ * @param blockerLabel the label that its client has set; can be empty
  * @param isHolder whether {@code blocker} holds the lock; otherwise it is ahead in the queue
+ * @param waiterDescription describes the waiting client for people: the label; or, if a Java program has set none, its user, host, process id and name
+ * @param blockerDescription describes the blocker for people: the label; or, if a Java program has set none, its user, host, process id and name
  */
 public record WaitEdge(
         String waiter,
@@ -20,4 +22,40 @@ public record WaitEdge(
         String blocker,
         boolean blockerIsSession,
         String blockerLabel,
-        boolean isHolder) {}
+        boolean isHolder,
+        String waiterDescription,
+        String blockerDescription) {
+    /**
+     * Creates a value that is described by its labels.
+     *
+     * @param waiter see the record
+     * @param waiterIsSession see the record
+     * @param waiterLabel see the record
+     * @param name see the record
+     * @param blocker see the record
+     * @param blockerIsSession see the record
+     * @param blockerLabel see the record
+     * @param isHolder see the record
+     */
+    public WaitEdge(
+            String waiter,
+            boolean waiterIsSession,
+            String waiterLabel,
+            String name,
+            String blocker,
+            boolean blockerIsSession,
+            String blockerLabel,
+            boolean isHolder) {
+        this(
+                waiter,
+                waiterIsSession,
+                waiterLabel,
+                name,
+                blocker,
+                blockerIsSession,
+                blockerLabel,
+                isHolder,
+                waiterLabel,
+                blockerLabel);
+    }
+}

@@ -8,12 +8,13 @@ import java.util.Optional;
  *
  * @param owner the owner of a one-shot lease, or the session's id in hexadecimal
  * @param isSession whether {@code owner} is a session
- * @param ownerLabel describes the owner for people; can be empty
+ * @param ownerLabel the label that its client has set; can be empty
  * @param logIndex the log index of the entry that queued it
  * @param waited for how long, in lease time
  * @param waitRemaining how long it will continue to wait, in lease time; empty if it has no time limit
  * @param leaseRemaining the time until its lease expires, in lease time; each request renews it
  * @param terms mode, value and lock delay that it wants
+ * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user, host, process id and name
  */
 public record Waiter(
         String owner,
@@ -23,4 +24,29 @@ public record Waiter(
         Duration waited,
         Optional<Duration> waitRemaining,
         Duration leaseRemaining,
-        Terms terms) {}
+        Terms terms,
+        String ownerDescription) {
+    /**
+     * Creates a value that is described by its label.
+     *
+     * @param owner see the record
+     * @param isSession see the record
+     * @param ownerLabel see the record
+     * @param logIndex see the record
+     * @param waited see the record
+     * @param waitRemaining see the record
+     * @param leaseRemaining see the record
+     * @param terms see the record
+     */
+    public Waiter(
+            String owner,
+            boolean isSession,
+            String ownerLabel,
+            long logIndex,
+            Duration waited,
+            Optional<Duration> waitRemaining,
+            Duration leaseRemaining,
+            Terms terms) {
+        this(owner, isSession, ownerLabel, logIndex, waited, waitRemaining, leaseRemaining, terms, ownerLabel);
+    }
+}

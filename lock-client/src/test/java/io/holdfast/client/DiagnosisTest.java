@@ -47,9 +47,25 @@ class DiagnosisTest {
         var unusedToo = client.acquire(LockRequest.of("b").withLabel("mine"));
 
         assertThat(cluster.acquires.get(0).getOwnerLabel())
-                .startsWith(System.getProperty("user.name") + "@")
+                .startsWith("Java process " + System.getProperty("user.name") + "@")
                 .contains(" " + ProcessHandle.current().pid() + " ");
         assertThat(cluster.acquires.get(1).getOwnerLabel()).isEqualTo("mine");
+    }
+
+    @Test
+    void a_program_that_has_set_no_label_reads_an_empty_one_and_the_description_of_its_process() throws Exception {
+        var unused = client.acquire(LockRequest.of("a"));
+        String sent = cluster.acquires.get(0).getOwnerLabel();
+        cluster.onGetLock = request -> GetLockResponse.newBuilder()
+                .setLock(Lock.newBuilder()
+                        .addHolders(FakeCluster.hold("a", FakeCluster.owner("o-1"), 7, 10_000).toBuilder()
+                                .setOwnerLabel(sent)))
+                .build();
+
+        Holder holder = client.get("a", false).orElseThrow().holders().get(0);
+
+        assertThat(holder.ownerLabel()).isEmpty();
+        assertThat(holder.ownerDescription()).isEqualTo(sent).isNotEmpty();
     }
 
     @Test
@@ -60,7 +76,7 @@ class DiagnosisTest {
         cluster.onGetLock = request -> GetLockResponse.newBuilder()
                 .setLock(Lock.newBuilder()
                         .addHolders(FakeCluster.hold("a", FakeCluster.owner("o-1"), 7, 10_000).toBuilder()
-                                .setOwnerLabel("ann@db1 4711 nightly.jar")
+                                .setOwnerLabel("Java process ann@db1 4711 nightly.jar")
                                 .setHeldMs(90_000)))
                 .build();
 
@@ -69,8 +85,9 @@ class DiagnosisTest {
                 () -> client.locks().hold(LockRequest.of("a").withPatience(Duration.ofMillis(10))));
 
         assertThat(no)
-                .hasMessage("a was not granted: TIMED_OUT, locked by ann@db1 4711 nightly.jar (owner o-1) for 1m 30s,"
-                        + " expires in 10.0s unless renewed, token 7");
+                .hasMessage(
+                        "a was not granted: TIMED_OUT, locked by Java process ann@db1 4711 nightly.jar (owner o-1) for 1m 30s,"
+                                + " expires in 10.0s unless renewed, token 7");
     }
 
     @Test

@@ -71,7 +71,7 @@ final class LockCheck {
 
     private static String describe(LockInfo lock) {
         Holder holder = oldest(lock);
-        String owner = holder.ownerLabel().isEmpty() ? holder.owner() : holder.ownerLabel();
+        String owner = holder.ownerDescription().isEmpty() ? holder.owner() : holder.ownerDescription();
         Duration longest = lock.waiters().stream()
                 .map(Waiter::waited)
                 .max(Duration::compareTo)

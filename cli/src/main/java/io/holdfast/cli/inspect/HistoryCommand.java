@@ -173,7 +173,7 @@ public final class HistoryCommand extends ClientCommand {
         for (PastHold hold : known.holds()) {
             text.append(hold.isSession() ? "\n  held by session " : "\n  held by owner ")
                     .append(hold.owner());
-            text.append(hold.ownerLabel().isEmpty() ? "" : " [" + hold.ownerLabel() + "]");
+            text.append(hold.ownerDescription().isEmpty() ? "" : " [" + hold.ownerDescription() + "]");
             text.append(", token ").append(hold.token());
             text.append("\n    acquired ").append(EventText.time(hold.acquiredAt()));
             text.append(", log index ").append(hold.token() / TOKENS_PER_ENTRY);
@@ -200,7 +200,7 @@ public final class HistoryCommand extends ClientCommand {
     private static JsonObject json(PastHold hold) {
         return new JsonObject()
                 .put(hold.isSession() ? "session" : "owner", hold.owner())
-                .put("ownerLabel", hold.ownerLabel())
+                .put("ownerLabel", hold.ownerDescription())
                 .put("token", hold.token())
                 .put("logIndex", hold.token() / TOKENS_PER_ENTRY)
                 .putIfPresent("time", hold.acquiredAt())

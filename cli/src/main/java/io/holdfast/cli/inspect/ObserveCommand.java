@@ -53,7 +53,7 @@ public final class ObserveCommand extends ClientCommand {
         JsonObject json = new JsonObject().put("name", name).put("vacant", leader.isEmpty());
         leader.ifPresent(it -> json.put("value", it.value())
                 .put(it.isSession() ? "session" : "owner", it.owner())
-                .put("ownerLabel", it.ownerLabel())
+                .put("ownerLabel", it.ownerDescription())
                 .put("token", it.token())
                 .put("logIndex", it.logIndex()));
         return json;
@@ -63,7 +63,7 @@ public final class ObserveCommand extends ClientCommand {
         return name + ": "
                 + leader.map(it -> (it.value().isEmpty() ? "(no value)" : it.value())
                                 + (it.isSession() ? "  session " : "  owner ") + it.owner()
-                                + (it.ownerLabel().isEmpty() ? "" : " [" + it.ownerLabel() + "]")
+                                + (it.ownerDescription().isEmpty() ? "" : " [" + it.ownerDescription() + "]")
                                 + ", token " + it.token())
                         .orElse("nobody leads");
     }

@@ -188,7 +188,7 @@ record TopOverview(
         boolean isRandom =
                 holder.isSession() || RANDOM_ID.matcher(holder.owner()).matches();
         String name = InvisibleCharacters.escape(
-                isRandom && !holder.ownerLabel().isEmpty() ? holder.ownerLabel() : holder.owner());
+                isRandom && !holder.ownerDescription().isEmpty() ? holder.ownerDescription() : holder.owner());
         return lock.holderCount() == 1 ? name : name + " +" + (lock.holderCount() - 1);
     }
 }

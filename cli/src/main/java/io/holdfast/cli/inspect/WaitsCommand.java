@@ -31,10 +31,10 @@ public final class WaitsCommand extends ClientCommand {
     private static JsonObject json(WaitEdge edge) {
         return new JsonObject()
                 .put("waiter", edge.waiter())
-                .put("waiterLabel", edge.waiterLabel())
+                .put("waiterLabel", edge.waiterDescription())
                 .put("name", edge.name())
                 .put("blocker", edge.blocker())
-                .put("blockerLabel", edge.blockerLabel())
+                .put("blockerLabel", edge.blockerDescription())
                 .put("isHolder", edge.isHolder());
     }
 }

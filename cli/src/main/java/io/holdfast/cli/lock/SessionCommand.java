@@ -105,7 +105,7 @@ public final class SessionCommand {
         private static String text(SessionDetails details) {
             SessionInfo session = details.session();
             StringBuilder text = new StringBuilder("session " + session.id() + "\n  handle     " + session.handle()
-                    + "\n  label      " + session.ownerLabel()
+                    + "\n  label      " + session.ownerDescription()
                     + "\n  remaining  " + Durations.text(session.remaining()) + " of " + Durations.text(session.ttl())
                     + "\n  holds      " + session.holds()
                     + "\n  waits for  " + session.waits()
@@ -152,7 +152,7 @@ public final class SessionCommand {
                     Durations.text(session.remaining()),
                     Integer.toString(session.holds()),
                     Integer.toString(session.waits()),
-                    session.ownerLabel());
+                    session.ownerDescription());
         }
     }
 

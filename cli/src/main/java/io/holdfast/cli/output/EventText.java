@@ -22,7 +22,7 @@ public final class EventText {
                 .put("event", event.kind().name())
                 .putUnlessEmpty("name", event.name())
                 .putUnlessEmpty(event.isSession() ? "session" : "owner", event.owner())
-                .putUnlessEmpty("ownerLabel", event.ownerLabel())
+                .putUnlessEmpty("ownerLabel", event.ownerDescription())
                 .putUnlessEmpty("token", event.token())
                 .putUnlessEmpty("tokenBefore", event.tokenBefore())
                 .putUnlessEmpty("ownerBefore", event.ownerBefore())
@@ -44,7 +44,7 @@ public final class EventText {
         line.append(event.logIndex()).append("  ").append(words(event.kind().name()));
         add(line, " ", event.name());
         line.append(event.isSession() ? "  session " : "  owner ").append(event.owner());
-        line.append(event.ownerLabel().isEmpty() ? "" : " [" + event.ownerLabel() + "]");
+        line.append(event.ownerDescription().isEmpty() ? "" : " [" + event.ownerDescription() + "]");
         add(line, ", from owner ", event.ownerBefore());
         add(line, ", token ", event.token());
         add(line, ", token before ", event.tokenBefore());

@@ -121,7 +121,7 @@ public final class LockText {
     /** A waiting client, and how long it has waited. */
     public static String waiting(Waiter waiter) {
         Mode mode = waiter.terms().mode();
-        return party(waiter.owner(), waiter.ownerLabel(), waiter.isSession()) + " for "
+        return party(waiter.owner(), waiter.ownerDescription(), waiter.isSession()) + " for "
                 + Durations.text(waiter.waited()) + (mode instanceof Mode.Exclusive ? "" : ", " + mode(mode));
     }
 
@@ -134,7 +134,7 @@ public final class LockText {
 
     /** The id and the label of a holder. */
     public static String name(Holder holder) {
-        return party(holder.owner(), holder.ownerLabel(), holder.isSession());
+        return party(holder.owner(), holder.ownerDescription(), holder.isSession());
     }
 
     private static String party(String owner, String label, boolean isSession) {
@@ -145,9 +145,9 @@ public final class LockText {
 
     /** Which client waits for which other one. */
     public static String edge(WaitEdge edge) {
-        return party(edge.waiter(), edge.waiterLabel(), edge.waiterIsSession()) + " waits for " + edge.name()
+        return party(edge.waiter(), edge.waiterDescription(), edge.waiterIsSession()) + " waits for " + edge.name()
                 + (edge.isHolder() ? ", held by " : ", behind ")
-                + party(edge.blocker(), edge.blockerLabel(), edge.blockerIsSession());
+                + party(edge.blocker(), edge.blockerDescription(), edge.blockerIsSession());
     }
 
     /** How a lock is held. */

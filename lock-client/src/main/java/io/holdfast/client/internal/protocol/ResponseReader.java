@@ -37,14 +37,15 @@ public final class ResponseReader {
                 hold.getName(),
                 ownerId(hold.getOwner()),
                 hold.getOwner().hasSessionId(),
-                hold.getOwnerLabel(),
+                ProcessLabel.given(hold.getOwnerLabel()),
                 hold.getToken(),
                 hold.getLogIndex(),
                 Duration.ofMillis(hold.getTtlMs()),
                 Duration.ofMillis(hold.getHeldMs()),
                 Duration.ofMillis(hold.getRemainingMs()),
                 terms(hold.getTerms()),
-                hold.hasNotice() ? Optional.of(notice(hold.getNotice())) : Optional.empty());
+                hold.hasNotice() ? Optional.of(notice(hold.getNotice())) : Optional.empty(),
+                hold.getOwnerLabel());
     }
 
     public static Optional<Holder> holder(NotHeld no) {
@@ -78,14 +79,15 @@ public final class ResponseReader {
         return new Waiter(
                 ownerId(waiter.getOwner()),
                 waiter.getOwner().hasSessionId(),
-                waiter.getOwnerLabel(),
+                ProcessLabel.given(waiter.getOwnerLabel()),
                 waiter.getLogIndex(),
                 Duration.ofMillis(waiter.getWaitedMs()),
                 waiter.getWaitRemainingMs() < 0
                         ? Optional.empty()
                         : Optional.of(Duration.ofMillis(waiter.getWaitRemainingMs())),
                 Duration.ofMillis(waiter.getLeaseRemainingMs()),
-                terms(waiter.getTerms()));
+                terms(waiter.getTerms()),
+                waiter.getOwnerLabel());
     }
 
     private static Terms terms(io.holdfast.v1.Terms terms) {
@@ -139,25 +141,28 @@ public final class ResponseReader {
         return new SessionInfo(
                 hex(session.getSessionId()),
                 session.getHandle(),
-                session.getOwnerLabel(),
+                ProcessLabel.given(session.getOwnerLabel()),
                 Duration.ofMillis(session.getTtlMs()),
                 Duration.ofMillis(session.getRemainingMs()),
                 session.getHolds(),
                 session.getWaits(),
                 session.getMetadata(),
-                session.getNamespace());
+                session.getNamespace(),
+                session.getOwnerLabel());
     }
 
     public static WaitEdge edge(io.holdfast.v1.WaitEdge edge) {
         return new WaitEdge(
                 ownerId(edge.getWaiter()),
                 edge.getWaiter().hasSessionId(),
-                edge.getWaiterLabel(),
+                ProcessLabel.given(edge.getWaiterLabel()),
                 edge.getName(),
                 ownerId(edge.getBlocker()),
                 edge.getBlocker().hasSessionId(),
-                edge.getBlockerLabel(),
-                edge.getIsHolder());
+                ProcessLabel.given(edge.getBlockerLabel()),
+                edge.getIsHolder(),
+                edge.getWaiterLabel(),
+                edge.getBlockerLabel());
     }
 
     public static PastHolders pastHolders(GetPastHoldersResponse response, Optional<Instant> time) {
@@ -182,10 +187,11 @@ public final class ResponseReader {
         return new PastHolders.PastHold(
                 ownerId(hold.getOwner()),
                 hold.getOwner().hasSessionId(),
-                hold.getOwnerLabel(),
+                ProcessLabel.given(hold.getOwnerLabel()),
                 hold.getToken(),
                 hold.hasEnding() ? Optional.of(ending(hold.getEnding(), response)) : Optional.empty(),
-                time(hold.getGrantedWallTimeMs()));
+                time(hold.getGrantedWallTimeMs()),
+                hold.getOwnerLabel());
     }
 
     private static PastHolders.Ending ending(PastHold.Ending ending, GetPastHoldersResponse response) {
@@ -205,7 +211,7 @@ public final class ResponseReader {
                 event.getName(),
                 ownerId(event.getOwner()),
                 event.getOwner().hasSessionId(),
-                event.getOwnerLabel(),
+                ProcessLabel.given(event.getOwnerLabel()),
                 event.getToken(),
                 event.getTokenBefore(),
                 event.getMode() == Lock.Mode.MODE_UNSPECIFIED
@@ -220,7 +226,8 @@ public final class ResponseReader {
                 ownerId(event.getOwnerBefore()),
                 event.getReason(),
                 event.getBy(),
-                time(event.getWallTimeMs()));
+                time(event.getWallTimeMs()),
+                event.getOwnerLabel());
     }
 
     /** Both enums have the same names. A newer node may send a kind that this client does not know. */
