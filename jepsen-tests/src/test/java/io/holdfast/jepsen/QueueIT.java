@@ -55,8 +55,8 @@ class QueueIT {
 
     @Test
     void who_waited_longer_than_its_ttl_still_has_half_of_it_when_the_lock_comes(RealCluster cluster) throws Exception {
-        WireGrant grant = Scenarios.longWait(cluster, Duration.ofSeconds(3), Duration.ofSeconds(5));
-        assertThat(Duration.ofNanos(grant.leftNanos())).isGreaterThanOrEqualTo(Duration.ofMillis(1_500));
+        WireGrant grant = Scenarios.longWait(cluster, Duration.ofSeconds(9), Duration.ofSeconds(11));
+        assertThat(Duration.ofNanos(grant.leftNanos())).isGreaterThanOrEqualTo(Duration.ofMillis(4_500));
     }
 
     @Test

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,26 +32,29 @@ class ReplicaIT {
 
     static void assertAgreement(RealCluster cluster) {
         // Leases that a load left behind still tick, so the nodes are not always at one index.
-        await().atMost(Duration.ofSeconds(20)).until(() -> {
-            List<GetNodeStatusResponse> all = cluster.nodes().stream()
-                    .map(node -> node.wire().statusWithDigest().orElseThrow())
-                    .toList();
-            Map<Long, List<GetNodeStatusResponse>> byIndex =
-                    all.stream().collect(groupingBy(GetNodeStatusResponse::getAppliedIndex));
-            byIndex.values()
-                    .forEach(same -> assertThat(same)
-                            .extracting(GetNodeStatusResponse::getDigest)
-                            .containsOnly(same.getFirst().getDigest())
-                            .first()
-                            .asString()
-                            .matches("[0-9a-f]{16}"));
-            return byIndex.size() == 1;
-        });
+        await().atMost(Duration.ofSeconds(20))
+                .ignoreException(NoSuchElementException.class)
+                .until(() -> {
+                    List<GetNodeStatusResponse> all = cluster.nodes().stream()
+                            .map(node -> node.wire().statusWithDigest().orElseThrow())
+                            .toList();
+                    Map<Long, List<GetNodeStatusResponse>> byIndex =
+                            all.stream().collect(groupingBy(GetNodeStatusResponse::getAppliedIndex));
+                    byIndex.values()
+                            .forEach(same -> assertThat(same)
+                                    .extracting(GetNodeStatusResponse::getDigest)
+                                    .containsOnly(same.getFirst().getDigest())
+                                    .first()
+                                    .asString()
+                                    .matches("[0-9a-f]{16}"));
+                    return byIndex.size() == 1;
+                });
     }
 
     @Test
     void without_leases_the_log_does_not_grow(RealCluster cluster) {
         await().atMost(Duration.ofSeconds(60))
+                .ignoreException(NoSuchElementException.class)
                 .until(() -> cluster.nodes().stream()
                         .allMatch(node -> node.status().orElseThrow().getLeases() == 0));
         Map<String, String> before = written(cluster);

@@ -92,6 +92,7 @@ class SemaphoreIT {
         int looks = 0;
         long longest = 0;
         while (System.nanoTime() - end < 0) {
+            long asked = System.nanoTime();
             Optional<Lock> lock = client.look(name);
             long now = System.nanoTime();
             looks++;
@@ -104,7 +105,8 @@ class SemaphoreIT {
             }
             most = Math.max(most, out);
             for (Hold hold : lock.get().getHoldersList()) {
-                longest = Math.max(longest, now - firstSeen.computeIfAbsent(hold.getToken(), token -> now));
+                // The hold certainly existed from the first answer that showed it until this question.
+                longest = Math.max(longest, asked - firstSeen.computeIfAbsent(hold.getToken(), token -> now));
             }
         }
         return new Seen(most, Duration.ofNanos(longest), looks);

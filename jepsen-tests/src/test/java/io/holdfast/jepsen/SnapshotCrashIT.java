@@ -17,11 +17,14 @@ import io.holdfast.v1.TakeSnapshotRequest;
 import io.holdfast.v1.TakeSnapshotResponse;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -29,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -41,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Nodes that die while snapshots are taken, the log is purged, and snapshots are sent. */
 @Tag("faults")
 class SnapshotCrashIT {
-    /** Together with the requests of {@link #snapshots}: a snapshot is under way nearly all of the time. */
+    /** Together with the requests of {@link #takeSnapshots}: a snapshot is under way nearly all of the time. */
     static final String SETTINGS = """
             snapshot:
               log-bytes: 1MiB
@@ -67,6 +71,7 @@ class SnapshotCrashIT {
 
     private final ConcurrentLinkedQueue<WireGrant> acknowledged = new ConcurrentLinkedQueue<>();
     private final AtomicInteger grants = new AtomicInteger();
+    private final AtomicInteger snapshots = new AtomicInteger();
 
     @BeforeEach
     void patience() {
@@ -84,11 +89,13 @@ class SnapshotCrashIT {
             List<WireConnection> wires = Scenarios.wires(cluster);
             AtomicBoolean isOver = new AtomicBoolean();
             List<CompletableFuture<Integer>> load = Stream.concat(
-                            Stream.<Supplier<Integer>>of(() -> snapshots(wires, isOver)),
+                            Stream.<Supplier<Integer>>of(() -> takeSnapshots(wires, isOver)),
                             Stream.<Supplier<Integer>>generate(() -> () -> holdAndRelease(wires, isOver))
                                     .limit(CLIENTS))
                     .map(Background::run)
                     .toList();
+            // Otherwise all nodes can be killed before the first snapshot has begun.
+            awaitProgress();
             for (int kills = 0; kills < Rounds.orElse(3); ) {
                 List<NodeProcess> victims = new ArrayList<>(cluster.nodes());
                 Collections.shuffle(victims, random);
@@ -105,6 +112,7 @@ class SnapshotCrashIT {
                 }
                 cluster.heal();
             }
+            awaitProgress();
             isOver.set(true);
             assertThat(load).allSatisfy(client -> assertThat(client.join()).isPositive());
 
@@ -137,12 +145,10 @@ class SnapshotCrashIT {
             await("the log begins later").until(() -> !hasFirstSegment(cluster.leader()));
 
             for (int i = 0; i < 2; i++) {
-                behind.start();
-                await("a part of a snapshot").until(() -> isReceiving(behind) || hasCaughtUp(behind, cluster));
+                startUntilTransfer(behind, () -> hasCaughtUp(behind, cluster));
                 behind.kill();
             }
-            behind.start();
-            await("a part of a snapshot").until(() -> isReceiving(behind) || hasCaughtUp(behind, cluster));
+            startUntilTransfer(behind, () -> hasCaughtUp(behind, cluster));
             NodeProcess leader = cluster.leader();
             leader.kill();
             cluster.heal();
@@ -150,6 +156,14 @@ class SnapshotCrashIT {
             assertSameState(cluster);
             assertThat(cluster.complaints()).isEmpty();
         }
+    }
+
+    /** Waits until the cluster has granted more locks and has taken another snapshot. */
+    private void awaitProgress() {
+        int grantsBefore = grants.get();
+        int snapshotsBefore = snapshots.get();
+        await("more grants").until(() -> grants.get() > grantsBefore + 100);
+        await("another snapshot").until(() -> snapshots.get() > snapshotsBefore);
     }
 
     private RealCluster start() {
@@ -179,17 +193,19 @@ class SnapshotCrashIT {
     }
 
     private static void awaitSameState(RealCluster cluster) {
-        await("the same state everywhere").untilAsserted(() -> {
-            List<GetNodeStatusResponse> all = cluster.nodes().stream()
-                    .map(node -> node.wire().statusWithDigest().orElseThrow())
-                    .toList();
-            assertThat(all)
-                    .extracting(GetNodeStatusResponse::getAppliedIndex)
-                    .containsOnly(all.getFirst().getAppliedIndex());
-            assertThat(all)
-                    .extracting(GetNodeStatusResponse::getDigest)
-                    .containsOnly(all.getFirst().getDigest());
-        });
+        await("the same state everywhere")
+                .ignoreException(NoSuchElementException.class)
+                .untilAsserted(() -> {
+                    List<GetNodeStatusResponse> all = cluster.nodes().stream()
+                            .map(node -> node.wire().statusWithDigest().orElseThrow())
+                            .toList();
+                    assertThat(all)
+                            .extracting(GetNodeStatusResponse::getAppliedIndex)
+                            .containsOnly(all.getFirst().getAppliedIndex());
+                    assertThat(all)
+                            .extracting(GetNodeStatusResponse::getDigest)
+                            .containsOnly(all.getFirst().getDigest());
+                });
     }
 
     private void assertAllHeld(List<WireConnection> wires) {
@@ -221,18 +237,17 @@ class SnapshotCrashIT {
     }
 
     /** Returns how many were taken. */
-    private static int snapshots(List<WireConnection> wires, AtomicBoolean isOver) {
-        int taken = 0;
+    private int takeSnapshots(List<WireConnection> wires, AtomicBoolean isOver) {
         for (int i = 0; !isOver.get(); i++) {
             try {
                 var unused = snapshot(wires.get(i % wires.size()));
-                taken++;
+                snapshots.incrementAndGet();
             } catch (StatusRuntimeException e) {
                 // It is down just now.
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
             }
         }
-        return taken;
+        return snapshots.get();
     }
 
     static TakeSnapshotResponse snapshot(WireConnection wire) {
@@ -248,25 +263,30 @@ class SnapshotCrashIT {
     }
 
     static boolean hasFirstSegment(NodeProcess node) throws IOException {
-        try (Stream<Path> files = Files.walk(node.data())) {
-            return files.map(file -> file.getFileName().toString())
-                    .anyMatch(name -> name.startsWith("log_0-") || name.equals("log_inprogress_0"));
-        }
+        return fileNames(node, "current").stream()
+                .anyMatch(name -> name.startsWith("log_0-") || name.equals("log_inprogress_0"));
     }
 
-    static boolean isReceiving(NodeProcess node) throws IOException {
+    /** Starts a node, and waits until it receives a part of a snapshot or no longer needs one. */
+    static void startUntilTransfer(NodeProcess node, BooleanSupplier hasCaughtUp) throws IOException {
+        // The parts of an earlier transfer stay until the node has started. Each transfer has a random name.
+        List<String> earlier = fileNames(node, "tmp");
+        node.start();
+        await("a part of a snapshot")
+                .atMost(Duration.ofMinutes(2))
+                .pollInterval(Duration.ofMillis(20))
+                .until(() -> !earlier.containsAll(fileNames(node, "tmp")) || hasCaughtUp.getAsBoolean());
+    }
+
+    /** {@return the names in one of the folders of Ratis, which a running node can delete at any time} */
+    private static List<String> fileNames(NodeProcess node, String folder) throws IOException {
         try (Stream<Path> groups = Files.list(node.data().resolve("raft"))) {
-            for (Path group : groups.toList()) {
-                Path incoming = group.resolve("tmp");
-                if (Files.isDirectory(incoming)) {
-                    try (Stream<Path> parts = Files.list(incoming)) {
-                        if (parts.findAny().isPresent()) {
-                            return true;
-                        }
-                    }
-                }
-            }
-            return false;
+            return groups.map(group -> group.resolve(folder).toFile().list())
+                    .filter(Objects::nonNull)
+                    .flatMap(Stream::of)
+                    .toList();
+        } catch (NoSuchFileException e) {
+            return List.of(); // the node has no data yet
         }
     }
 

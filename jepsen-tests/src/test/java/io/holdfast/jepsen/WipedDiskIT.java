@@ -13,7 +13,6 @@ import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.v1.Member;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -68,12 +67,10 @@ class WipedDiskIT {
             wiped.wipe();
 
             for (int i = 0; i < 2; i++) {
-                wiped.start();
-                await().atMost(PATIENCE).until(() -> isReceiving(wiped) || isBack(wiped));
+                SnapshotCrashIT.startUntilTransfer(wiped, () -> isBack(wiped));
                 wiped.kill();
             }
-            wiped.start();
-            await().atMost(PATIENCE).until(() -> isReceiving(wiped) || isBack(wiped));
+            SnapshotCrashIT.startUntilTransfer(wiped, () -> isBack(wiped));
             await().atMost(PATIENCE).until(() -> isHandedOver(library));
 
             await().atMost(PATIENCE).until(() -> isBack(wiped));
@@ -106,15 +103,6 @@ class WipedDiskIT {
         }
         for (NodeProcess node : cluster.nodes()) {
             await().atMost(PATIENCE).until(() -> !SnapshotCrashIT.hasFirstSegment(node));
-        }
-    }
-
-    /** Ratis writes there what comes in; the folder is not there yet, or already gone again. */
-    private static boolean isReceiving(NodeProcess node) {
-        try {
-            return SnapshotCrashIT.isReceiving(node);
-        } catch (IOException | UncheckedIOException e) {
-            return false;
         }
     }
 
