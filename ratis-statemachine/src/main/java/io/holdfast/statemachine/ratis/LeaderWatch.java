@@ -4,6 +4,7 @@ import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.members.LogProgress;
 import io.holdfast.statemachine.ratis.members.PeerProbe;
+import io.holdfast.statemachine.ratis.wire.PeerRpc;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +36,7 @@ final class LeaderWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
 
     /** Added to the time between two heartbeats, because they can be late on a busy machine. */
-    private static final Duration HEARTBEAT_DELAY = Duration.ofMillis(50);
+    private static final Duration HEARTBEAT_DELAY = Duration.ofMillis(75);
 
     /** Time between the candidacies of two followers. It is enough for an election, so that they do not split the votes. */
     private static final Duration CANDIDATE_INTERVAL = Duration.ofMillis(250);
@@ -58,7 +59,8 @@ final class LeaderWatch implements AutoCloseable {
         this.config = config;
         this.server = server;
         this.groupId = RaftSettings.groupId(config);
-        this.heartbeatMillis = config.electionTimeoutMin().toMillis() / 2; // as in Ratis
+        this.heartbeatMillis =
+                PeerRpc.heartbeatInterval(config.electionTimeoutMin()).toMillis();
     }
 
     /** Watches the current leader. Must be called several times a second. */

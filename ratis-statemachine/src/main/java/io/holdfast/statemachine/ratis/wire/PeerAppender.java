@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -55,13 +54,18 @@ final class PeerAppender extends LogAppenderBase {
 
     private final AppendSequence<AppendEntriesRequestProto> sequence = new AppendSequence<>(new Progress());
 
+    private final long heartbeatIntervalNanos;
+
     private volatile @Nullable Thread sender;
     private volatile boolean isAwaitingReply;
     private volatile long lastReplyNanos = System.nanoTime();
-    private long lastAppendNanos;
+    private long lastAppendNanos = System.nanoTime();
 
     PeerAppender(RaftServer.Division server, LeaderState leaderState, FollowerInfo follower) {
         super(server, leaderState, follower);
+        this.heartbeatIntervalNanos = PeerRpc.heartbeatInterval(
+                        Duration.ofMillis(server.properties().minRpcTimeoutMs()))
+                .toNanos();
     }
 
     /** Updates what Ratis knows about the follower, in the same way as the appenders of Ratis. */
@@ -140,8 +144,8 @@ final class PeerAppender extends LogAppenderBase {
                 getFollower().getCommitIndex() < getFollower().getMatchIndex();
         boolean isReportDue =
                 hasUnreportedCommit && isCommitBehind() && System.nanoTime() - lastAppendNanos >= COMMIT_DELAY_NANOS;
-        if (!shouldSendAppendEntries() && !isReportDue) {
-            long heartbeatNanos = TimeUnit.MILLISECONDS.toNanos(getHeartbeatWaitTimeMs());
+        long heartbeatNanos = heartbeatIntervalNanos - (System.nanoTime() - lastAppendNanos);
+        if (!shouldSendAppendEntries() && !isReportDue && heartbeatNanos > 0) {
             LockSupport.parkNanos(
                     this, hasUnreportedCommit ? Math.min(heartbeatNanos, COMMIT_DELAY_NANOS) : heartbeatNanos);
             return;

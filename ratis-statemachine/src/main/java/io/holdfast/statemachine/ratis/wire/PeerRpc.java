@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.ratis.wire;
 
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -42,6 +43,11 @@ public final class PeerRpc implements RpcType {
         Parameters parameters = new Parameters();
         var unused = parameters.put(SETTINGS, settings, Settings.class);
         return parameters;
+    }
+
+    /** {@return the longest time that a leader sends nothing to an idle follower. It is a fifth of that of Ratis, so that followers can tell sooner that a leader has ended} */
+    public static Duration heartbeatInterval(Duration electionTimeoutMin) {
+        return electionTimeoutMin.dividedBy(10);
     }
 
     @Override
