@@ -49,7 +49,7 @@ bind:
   # /metrics for Prometheus and /health for load balancers, over HTTP without authentication. See docs/metrics.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
   metrics: nowhere
-  # For programs that use Redis for locks. This port is not encrypted. See docs/redis.md.
+  # For programs that use Redis for locks. Has the same encryption as the client port. See docs/redis.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
   redis: nowhere
   # The console for browsers, the HTTP API, and metrics and health over HTTP. Has the same encryption and permissions as

@@ -54,7 +54,7 @@ public final class ConfigKeys {
             docs/metrics.md."""));
 
     public static final ConfigKey<Optional<HostPort>> BIND_REDIS = add(optionalHostPort("bind.redis", """
-            For programs that use Redis for locks. This port is not encrypted. See docs/redis.md."""));
+            For programs that use Redis for locks. Has the same encryption as the client port. See docs/redis.md."""));
 
     public static final ConfigKey<Optional<HostPort>> BIND_HTTP = add(optionalHostPort("bind.http", """
             The console for browsers, the HTTP API, and metrics and health over HTTP. Has the same encryption and

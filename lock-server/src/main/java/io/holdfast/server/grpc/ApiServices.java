@@ -35,7 +35,8 @@ final class ApiServices {
             LeaderRouter router,
             PeerForwarder peers,
             Operations operations,
-            WatchHub watchers) {
+            WatchHub watchers,
+            Runnable onTooLarge) {
         CommandMapper commands =
                 new CommandMapper(() -> store.readStale(LockTable::clockNanos).value());
         ResponseMapper responses = new ResponseMapper(identity.nodeId());
@@ -50,9 +51,10 @@ final class ApiServices {
                                 identity, cluster, store, router, peers, operations, backups, commands, responses),
                         new WatchEndpoint(watchers),
                         new AccessEndpoint(store, router, responses))
-                .map(service -> StrictRequests.parse(service.bindService(), config.maxRequestBytes()));
+                .map(service -> StrictRequests.parse(service.bindService(), config.maxRequestBytes(), onTooLarge));
         definitions = Stream.concat(
-                        ofClients, Stream.of(StrictRequests.parse(redis.bindService(), MAX_FORWARDED_BYTES)))
+                        ofClients,
+                        Stream.of(StrictRequests.parse(redis.bindService(), MAX_FORWARDED_BYTES, onTooLarge)))
                 .toList();
     }
 

@@ -1,18 +1,21 @@
 package io.holdfast.server.grpc;
 
+import io.grpc.Attributes;
 import io.grpc.Server;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerTransportFilter;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
-import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.grpc.access.AccessControl;
+import io.holdfast.server.grpc.access.ClientLimits;
 import io.holdfast.server.grpc.access.DoorSecurity;
 import io.holdfast.server.grpc.access.LimitedServerChannel;
+import io.holdfast.server.grpc.access.PortCounts;
 import io.holdfast.server.grpc.leader.Cluster;
 import io.holdfast.server.grpc.leader.LeaderRouter;
 import io.holdfast.server.grpc.leader.PeerForwarder;
@@ -39,6 +42,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -120,8 +124,10 @@ public final class GrpcDoor {
         peers = new PeerForwarder(identity.nodeId(), config.forwardTimeout(), ioThreads, security);
         LeaderRouter router =
                 new LeaderRouter(identity.nodeId(), cluster, store, peers, config.leaderWait(), timer, readThreads);
-        services = new ApiServices(config, identity, store, cluster, router, peers, operations, watchers);
         AccessControl access = security.access();
+        PortCounts counts = access.limits().counts(ClientLimits.Port.CLIENT);
+        Runnable onTooLarge = counts.tooLarge()::increment;
+        services = new ApiServices(config, identity, store, cluster, router, peers, operations, watchers, onTooLarge);
         List<ServerServiceDefinition> secured =
                 services.definitions().stream().map(access::secure).toList();
         localServices = secured.stream()
@@ -131,7 +137,7 @@ public final class GrpcDoor {
 
         NettyServerBuilder builder = NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
                 .channelFactory(() ->
-                        new LimitedServerChannel(config.maxConnections(), ConfigKeys.MAX_CONNECTIONS, access.limits()))
+                        new LimitedServerChannel(config.maxConnections(), ClientLimits.Port.CLIENT, access.limits()))
                 .bossEventLoopGroup(acceptThread)
                 .workerEventLoopGroup(ioThreads)
                 .directExecutor()
@@ -140,6 +146,7 @@ public final class GrpcDoor {
                 .maxConcurrentCallsPerConnection(config.maxCallsPerConnection())
                 // Close connections whose client is gone or never says anything.
                 .handshakeTimeout(10, TimeUnit.SECONDS)
+                .addTransportFilter(new MissingHandshakes(counts))
                 .keepAliveTime(30, TimeUnit.SECONDS)
                 .keepAliveTimeout(10, TimeUnit.SECONDS)
                 .permitKeepAliveTime(1, TimeUnit.SECONDS)
@@ -150,7 +157,7 @@ public final class GrpcDoor {
                 .addService(access.secure(ProtoReflectionServiceV1.newInstance().bindService()));
         secured.forEach(service -> builder.addService(StrictRequests.forServer(service)));
         builder.addService(StrictRequests.forServer(
-                access.secure(StrictRequests.parse(callStreams.service(), MAX_TRANSPORT_BYTES))));
+                access.secure(StrictRequests.parse(callStreams.service(), MAX_TRANSPORT_BYTES, onTooLarge))));
         // The last interceptor is the outermost one, so the metrics include refused calls.
         builder.intercept(PeerForwarder.recognizer());
         security.secure(builder);
@@ -158,6 +165,22 @@ public final class GrpcDoor {
         builder.intercept(metrics);
         server = builder.build();
         setServing(false);
+    }
+
+    /** Counts the connections that end before their handshake. gRPC does not tell whether its time limit was the reason. */
+    private static final class MissingHandshakes extends ServerTransportFilter {
+        private final PortCounts counts;
+
+        MissingHandshakes(PortCounts counts) {
+            this.counts = counts;
+        }
+
+        @Override
+        public void transportTerminated(@Nullable Attributes ofHandshake) {
+            if (ofHandshake == null) {
+                counts.tooSlow().increment();
+            }
+        }
     }
 
     /**

@@ -52,7 +52,7 @@ public final class InMemoryDoor {
                 Executors.newSingleThreadScheduledExecutor(),
                 Runnable::run);
         Identity identity = new Identity("memory", NODE, "in memory", FeatureLevel.NEWEST);
-        return new ApiServices(GRPC, identity, store, cluster, router, peers, new NoOperations(), watchers)
+        return new ApiServices(GRPC, identity, store, cluster, router, peers, new NoOperations(), watchers, () -> {})
                 .definitions().stream()
                         .map(service ->
                                 ServerInterceptors.intercept(StrictRequests.forServer(service), new StrictRequests()))

@@ -56,14 +56,18 @@ final class StrictRequests implements ServerInterceptor {
         }
     };
 
-    /** {@return the same service with a strict parser; its calls need this interceptor} */
-    static ServerServiceDefinition parse(ServerServiceDefinition service, int maxRequestBytes) {
+    /**
+     * Returns the same service with a strict parser. Its calls need this interceptor.
+     *
+     * @param onTooLarge is called for each request that is refused because of its size
+     */
+    static ServerServiceDefinition parse(ServerServiceDefinition service, int maxRequestBytes, Runnable onTooLarge) {
         ServiceDescriptor.Builder descriptor = ServiceDescriptor.newBuilder(
                         service.getServiceDescriptor().getName())
                 .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
         List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
         for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-            ServerMethodDefinition<?, ?> strict = parse(method, maxRequestBytes);
+            ServerMethodDefinition<?, ?> strict = parse(method, maxRequestBytes, onTooLarge);
             methods.add(strict);
             descriptor.addMethod(strict.getMethodDescriptor());
         }
@@ -72,13 +76,14 @@ final class StrictRequests implements ServerInterceptor {
         return strict.build();
     }
 
-    private static <Q, A> ServerMethodDefinition<Q, A> parse(ServerMethodDefinition<Q, A> method, int maxBytes) {
+    private static <Q, A> ServerMethodDefinition<Q, A> parse(
+            ServerMethodDefinition<Q, A> method, int maxBytes, Runnable onTooLarge) {
         MethodDescriptor<Q, A> descriptor = method.getMethodDescriptor();
         if (!(descriptor.getRequestMarshaller() instanceof PrototypeMarshaller<Q> marshaller
                 && marshaller.getMessagePrototype() instanceof Message prototype)) {
             throw new IllegalArgumentException(descriptor.getFullMethodName() + " has no protobuf request");
         }
-        Parser<Q> parser = new Parser<>(prototype, maxBytes, descriptor.getFullMethodName());
+        Parser<Q> parser = new Parser<>(prototype, maxBytes, descriptor.getFullMethodName(), onTooLarge);
         return ServerMethodDefinition.create(
                 descriptor.toBuilder(parser, descriptor.getResponseMarshaller()).build(),
                 method.getServerCallHandler());
@@ -123,7 +128,8 @@ final class StrictRequests implements ServerInterceptor {
     }
 
     /** Parses requests of one type. */
-    private record Parser<Q>(Message prototype, int maxBytes, String method) implements Marshaller<Q> {
+    private record Parser<Q>(Message prototype, int maxBytes, String method, Runnable onTooLarge)
+            implements Marshaller<Q> {
         @Override
         public InputStream stream(Q request) {
             throw new UnsupportedOperationException("a server sends no requests");
@@ -137,6 +143,7 @@ final class StrictRequests implements ServerInterceptor {
                 boolean isSizeKnown = in instanceof KnownLength || in instanceof ByteArrayInputStream;
                 bytes = in.readNBytes((isSizeKnown ? Math.min(in.available(), maxBytes) : maxBytes) + 1);
                 if (bytes.length > maxBytes) {
+                    onTooLarge.run();
                     throw error(tooLarge(bytes.length + in.available()));
                 }
             } catch (IOException e) {

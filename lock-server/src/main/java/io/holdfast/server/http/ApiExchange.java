@@ -83,9 +83,6 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
 
     /** A request with one response. */
     static final class Single extends ApiExchange {
-        /** Larger messages take so long to convert that other connections would notice it. */
-        private static final int MAX_QUICK_BYTES = 16 << 10;
-
         private final Optional<String> idempotencyKey;
         private final Executor workers;
         private Optional<Message> response = Optional.empty();
@@ -113,7 +110,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
                 return;
             }
             Message message = response.orElseThrow();
-            if (message.getSerializedSize() <= MAX_QUICK_BYTES) {
+            if (message.getSerializedSize() <= MessageJson.MAX_QUICK_BYTES) {
                 respond(response(message));
             } else {
                 workers.execute(() -> {

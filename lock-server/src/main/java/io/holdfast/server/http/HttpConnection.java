@@ -8,6 +8,8 @@ import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.StatusRuntimeException;
+import io.holdfast.server.grpc.access.ClientLimits;
+import io.holdfast.server.grpc.access.PortCounts;
 import io.holdfast.server.grpc.convert.ApiException;
 import io.holdfast.server.grpc.convert.StatusMapper;
 import io.holdfast.server.http.StaticFiles.StaticFile;
@@ -21,6 +23,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpResponse;
@@ -53,6 +56,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
@@ -74,8 +78,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     private final Queue<FullHttpRequest> next = new ArrayDeque<>();
 
     private @Nullable ChannelHandlerContext context;
+    private boolean hasSentRequest;
     private boolean isBusy;
     private boolean isClosing;
+
+    /** Whether another thread has a request body. The body counts as held until then, even if the client has gone. */
+    private boolean isParsing;
 
     /** Size of the requests that have arrived and are not answered yet. */
     private int heldBytes;
@@ -109,15 +117,22 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             return;
         }
         if (!isBusy && !isClosing && requestTimeout == null) {
-            requestTimeout = client().executor()
-                    .schedule(
-                            () -> refuseAndClose(ProblemDetails.refusal(
-                                    HttpResponseStatus.REQUEST_TIMEOUT,
-                                    "REQUEST_TOO_SLOW",
-                                    "the request did not arrive within " + timeout.toMillis() + " ms")),
-                            timeout.toMillis(),
-                            TimeUnit.MILLISECONDS);
+            requestTimeout =
+                    client().executor().schedule(this::refuseAsSlow, timeout.toMillis(), TimeUnit.MILLISECONDS);
         }
+    }
+
+    private void refuseAsSlow() {
+        counts().tooSlow().increment();
+        refuseAndClose(ProblemDetails.refusal(
+                HttpResponseStatus.REQUEST_TIMEOUT,
+                "REQUEST_TOO_SLOW",
+                "the request did not arrive within " + timeout.toMillis() + " ms"));
+    }
+
+    /** {@return how often the clients of this port have reached its limits} */
+    PortCounts counts() {
+        return site.security().access().limits().counts(ClientLimits.Port.HTTP);
     }
 
     /** Refuses a request that is not complete or not readable. Whatever follows on the connection is ignored. */
@@ -156,7 +171,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             return;
         }
         stopTimeout();
+        hasSentRequest = true;
         if (request.decoderResult().isFailure()) {
+            if (request.decoderResult().cause() instanceof TooLongFrameException) {
+                counts().tooLarge().increment();
+            }
             refuseAndClose(unreadable(request.decoderResult().cause()));
         } else if (request.protocolVersion().majorVersion() != 1) {
             refuseAndClose(ProblemDetails.refusal(
@@ -185,13 +204,17 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             if (route == null) {
                 page(request, uri.rawPath());
             } else {
-                call(client, request, uri, route);
+                call(request, uri, route);
             }
         } catch (RuntimeException e) {
-            StatusRuntimeException error = StatusMapper.of(e, request.uri());
-            respond(ProblemDetails.of(
-                    error.getStatus(), Optional.ofNullable(error.getTrailers()).orElseGet(Metadata::new)));
+            respond(problem(e, request.uri()));
         }
+    }
+
+    private static ProblemDetails problem(Throwable failure, String uri) {
+        StatusRuntimeException error = StatusMapper.of(failure, uri);
+        return ProblemDetails.of(
+                error.getStatus(), Optional.ofNullable(error.getTrailers()).orElseGet(Metadata::new));
     }
 
     private static ProblemDetails unreadable(Throwable failure) {
@@ -214,7 +237,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         };
     }
 
-    private void call(ChannelHandlerContext client, FullHttpRequest request, QueryStringDecoder uri, HttpRoute route) {
+    private void call(FullHttpRequest request, QueryStringDecoder uri, HttpRoute route) {
         if (!request.method().equals(route.method())) {
             refuseMethod(request, route.method());
             return;
@@ -224,12 +247,41 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             respond(refusal.get());
             return;
         }
-        Message.Builder message = route.method().equals(HttpMethod.GET)
-                ? MessageJson.read(route.request(), parameters(uri))
-                : MessageJson.read(route.request(), ByteBufUtil.getBytes(request.content()));
-        ApiExchange started = exchange(client.channel(), request.headers(), route, message);
+        if (route.method().equals(HttpMethod.GET)) {
+            start(request.headers(), route, MessageJson.read(route.request(), parameters(uri)));
+            return;
+        }
+        byte[] body = ByteBufUtil.getBytes(request.content());
+        if (body.length <= MessageJson.MAX_QUICK_BYTES) {
+            start(request.headers(), route, MessageJson.read(route.request(), body));
+        } else {
+            parseAndStart(request.headers(), route, body);
+        }
+    }
+
+    /** Parses a large body on another thread, so that the other connections of this thread do not wait for it. */
+    private void parseAndStart(HttpHeaders headers, HttpRoute route, byte[] body) {
+        CompletableFuture<Message.Builder> parsed =
+                CompletableFuture.supplyAsync(() -> MessageJson.read(route.request(), body), site.largeBodyParser());
+        isParsing = true;
+        parsed.whenComplete((message, failure) -> run(() -> {
+            isParsing = false;
+            if (!client().channel().isActive()) {
+                releaseBytes();
+                return;
+            }
+            try {
+                start(headers, route, parsed.join());
+            } catch (RuntimeException e) {
+                respond(problem(e, route.path()));
+            }
+        }));
+    }
+
+    private void start(HttpHeaders headers, HttpRoute route, Message.Builder message) {
+        ApiExchange started = exchange(client().channel(), headers, route, message);
         exchange = started;
-        started.start(headers(request.headers()), message.build());
+        started.start(headers(headers), message.build());
     }
 
     private static Map<String, List<String>> parameters(QueryStringDecoder uri) {
@@ -460,13 +512,18 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         next.forEach(FullHttpRequest::release);
         next.clear();
         stopTimeout();
-        releaseBytes();
+        if (!isParsing) {
+            releaseBytes();
+        }
     }
 
     /** Closes a connection that nobody uses. */
     @Override
     public void userEventTriggered(ChannelHandlerContext client, Object event) {
         if (event instanceof IdleStateEvent && !isBusy) {
+            if (!hasSentRequest) {
+                counts().tooSlow().increment();
+            }
             client.close();
         }
     }

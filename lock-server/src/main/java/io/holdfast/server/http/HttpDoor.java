@@ -1,8 +1,8 @@
 package io.holdfast.server.http;
 
 import io.grpc.ServerServiceDefinition;
-import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
+import io.holdfast.server.grpc.access.ClientLimits;
 import io.holdfast.server.grpc.access.DoorSecurity;
 import io.holdfast.server.grpc.access.LimitedServerChannel;
 import io.holdfast.server.metrics.StatusPages;
@@ -53,7 +53,7 @@ public final class HttpDoor implements AutoCloseable {
     private static final int READ_SECONDS = 60;
 
     private final EventLoopGroup threads;
-    private final ExecutorService workers;
+    private final List<ExecutorService> executors;
     private final Channel channel;
 
     /**
@@ -66,9 +66,9 @@ public final class HttpDoor implements AutoCloseable {
      */
     public record Options(HostPort listen, int maxConnections, int maxRequestBytes, Duration requestTimeout) {}
 
-    private HttpDoor(EventLoopGroup threads, ExecutorService workers, Channel channel) {
+    private HttpDoor(EventLoopGroup threads, List<ExecutorService> executors, Channel channel) {
         this.threads = threads;
-        this.workers = workers;
+        this.executors = executors;
         this.channel = channel;
     }
 
@@ -86,12 +86,16 @@ public final class HttpDoor implements AutoCloseable {
             throws IOException {
         EventLoopGroup threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory("holdfast-http", true));
         ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor();
+        ExecutorService largeBodyParser =
+                Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-http-parser", true));
+        List<ExecutorService> executors = List.of(workers, largeBodyParser);
         HttpSite site = new HttpSite(
                 HttpSite.methods(services),
                 new StaticFiles(),
                 statusPages,
                 security,
                 workers,
+                largeBodyParser,
                 (long) MAX_LARGE_REQUESTS * options.maxRequestBytes(),
                 new AtomicLong(),
                 new AtomicReference<>());
@@ -99,7 +103,7 @@ public final class HttpDoor implements AutoCloseable {
                 .group(threads)
                 .channelFactory(() -> new LimitedServerChannel(
                         options.maxConnections(),
-                        ConfigKeys.HTTP_MAX_CONNECTIONS,
+                        ClientLimits.Port.HTTP,
                         security.access().limits()))
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
@@ -114,11 +118,11 @@ public final class HttpDoor implements AutoCloseable {
                         options.listen().host(), options.listen().port()))
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            workers.shutdown();
+            executors.forEach(ExecutorService::shutdown);
             var unused = threads.shutdownGracefully();
             throw new IOException("cannot listen on " + options.listen(), bound.cause());
         }
-        return new HttpDoor(threads, workers, bound.channel());
+        return new HttpDoor(threads, executors, bound.channel());
     }
 
     private static void addHandlers(Channel client, HttpSite site, Options options) {
@@ -154,7 +158,7 @@ public final class HttpDoor implements AutoCloseable {
     @Override
     public void close() {
         channel.close().syncUninterruptibly();
-        workers.shutdown();
+        executors.forEach(ExecutorService::shutdown);
         threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
     }
 
@@ -167,7 +171,8 @@ public final class HttpDoor implements AutoCloseable {
             this.connection = connection;
         }
 
-        private ProblemDetails tooLarge() {
+        private ProblemDetails refuse() {
+            connection.counts().tooLarge().increment();
             return ProblemDetails.refusal(
                     HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE,
                     "REQUEST_TOO_LARGE",
@@ -176,7 +181,7 @@ public final class HttpDoor implements AutoCloseable {
 
         @Override
         protected void handleOversizedMessage(ChannelHandlerContext client, HttpMessage oversized) {
-            connection.refuseAndClose(tooLarge());
+            connection.refuseAndClose(refuse());
         }
 
         /** Answers clients that ask before they send the body. */
@@ -185,7 +190,7 @@ public final class HttpDoor implements AutoCloseable {
             Object response = super.newContinueResponse(start, maxContentLength, pipeline);
             return response instanceof HttpResponse refusal
                             && refusal.status().equals(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE)
-                    ? HttpConnection.response(tooLarge())
+                    ? HttpConnection.response(refuse())
                     : response;
         }
     }

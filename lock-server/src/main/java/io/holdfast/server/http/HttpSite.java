@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param statusPages metrics and health
  * @param security checks access tokens
  * @param workers runs tasks that are too long for the threads of the connections
+ * @param largeBodyParser parses large request bodies one after the other, so that they occupy at most one core
  * @param maxHeldBytes maximum size of all requests that are not answered yet
  * @param heldBytes their present size
  * @param latestEvents the latest events that a client has received
@@ -31,6 +32,7 @@ record HttpSite(
         StatusPages statusPages,
         DoorSecurity security,
         Executor workers,
+        Executor largeBodyParser,
         long maxHeldBytes,
         AtomicLong heldBytes,
         AtomicReference<HttpEventStream.@Nullable Converted> latestEvents) {

@@ -23,6 +23,9 @@ import java.util.Map;
 
 /** Converts between messages of the API and JSON or query parameters, with the JSON mapping of protobuf. */
 final class MessageJson {
+    /** Larger messages take so long to convert that other connections would notice it. */
+    static final int MAX_QUICK_BYTES = 16 << 10;
+
     private static final int MAX_DEPTH = 16;
     private static final int MAX_NUMBER_LENGTH = 40;
 

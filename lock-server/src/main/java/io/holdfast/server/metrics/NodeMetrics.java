@@ -15,6 +15,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
@@ -86,6 +87,29 @@ public final class NodeMetrics implements AutoCloseable {
                 "Members of the cluster, by its latest configuration",
                 cluster,
                 it -> it.view().members().size());
+    }
+
+    /**
+     * Adds the metrics of how often the clients of a port have reached its limits.
+     *
+     * @param <T> type of the object that counts
+     * @param port name of the port
+     * @param counts the object; must live longer than the metrics
+     * @param connections reads the count for the number of connections
+     * @param size reads the count for the size of a request
+     * @param time reads the count for the time until a request arrives
+     */
+    public <T> void watchPort(
+            String port,
+            T counts,
+            ToDoubleFunction<T> connections,
+            ToDoubleFunction<T> size,
+            ToDoubleFunction<T> time) {
+        Map.of("connections", connections, "size", size, "time", time)
+                .forEach((limit, count) -> FunctionCounter.builder("holdfast.port.limit.reached", counts, count)
+                        .description("Connections and requests that were refused because of a limit of their port")
+                        .tags("port", port, "limit", limit)
+                        .register(registry));
     }
 
     /**

@@ -3,6 +3,7 @@ package io.holdfast.server.metrics;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Event;
+import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.EndReason;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -21,6 +22,7 @@ public final class ReplicaMeters {
     private final Counter grants;
     private final Counter queued;
     private final Counter sessionsOpened;
+    private final Counter overQuota;
     private final Map<EndReason, Counter> holdsEnded = new EnumMap<>(EndReason.class);
     private final Map<EndReason, Counter> waitsEnded = new EnumMap<>(EndReason.class);
     private final Map<EndReason, Counter> sessionsEnded = new EnumMap<>(EndReason.class);
@@ -36,6 +38,8 @@ public final class ReplicaMeters {
         grants = counter(registry, "holdfast.grants", "Locks granted");
         queued = counter(registry, "holdfast.waits", "Acquires that had to queue");
         sessionsOpened = counter(registry, "holdfast.sessions.opened", "Sessions opened");
+        overQuota = counter(
+                registry, "holdfast.quota.reached", "Requests that were refused because of a limit of the cluster");
         for (EndReason how : EndReason.values()) {
             holdsEnded.put(how, counter(registry, "holdfast.holds.ended", "Holds that ended", how));
             waitsEnded.put(how, counter(registry, "holdfast.waits.ended", "Waiters that left without the lock", how));
@@ -59,6 +63,11 @@ public final class ReplicaMeters {
     public void count(Applied applied, LockTable table) {
         entries.increment();
         commands.increment(applied.outcomes().size());
+        for (Outcome outcome : applied.outcomes()) {
+            if (outcome instanceof Outcome.LimitReached) {
+                overQuota.increment();
+            }
+        }
         applied.events().forEach(this::count);
         tableState = new TableState(table.appliedIndex(), table.clockNanos(), table.leaseCount());
     }

@@ -28,6 +28,7 @@ import io.holdfast.statemachine.ratis.FatalListener;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.members.RemovedException;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
+import io.holdfast.statemachine.ratis.wire.RaftPortCounts;
 import io.micrometer.core.instrument.binder.grpc.MetricCollectingServerInterceptor;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -35,6 +36,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
@@ -202,17 +204,7 @@ public final class Node implements AutoCloseable {
                 "The cluster's feature level",
                 proposer,
                 it -> it.readStale(LockTable::featureLevel).value());
-        ClientLimits limits = security.access().limits();
-        metrics.counter(
-                "holdfast.connections.refused",
-                "Connections that were closed because of clients.max-connections-per-address",
-                limits,
-                ClientLimits::refusedConnections);
-        metrics.counter(
-                "holdfast.requests.refused",
-                "Requests that were refused because of clients.max-requests-per-second",
-                limits,
-                ClientLimits::refusedRequests);
+        watchLimits(started.portCounts());
         metrics.gauge("holdfast.watchers", "Watchers of this node", watchers, WatchHub::watcherCount);
         StatusPages statusPages = new StatusPages(metrics, () -> health(started));
         openMetrics(statusPages);
@@ -227,6 +219,29 @@ public final class Node implements AutoCloseable {
                 config.get(ConfigKeys.BIND_CLIENT),
                 config.get(ConfigKeys.BIND_RAFT),
                 config.data());
+    }
+
+    private void watchLimits(RaftPortCounts raftPort) {
+        ClientLimits limits = security.access().limits();
+        metrics.counter(
+                "holdfast.connections.refused",
+                "Connections that were closed because of clients.max-connections-per-address",
+                limits,
+                ClientLimits::refusedConnections);
+        metrics.counter(
+                "holdfast.requests.refused",
+                "Requests that were refused because of clients.max-requests-per-second",
+                limits,
+                ClientLimits::refusedRequests);
+        for (ClientLimits.Port port : ClientLimits.Port.values()) {
+            metrics.watchPort(
+                    port.name().toLowerCase(Locale.ROOT),
+                    limits.counts(port),
+                    it -> it.tooMany().sum(),
+                    it -> it.tooLarge().sum(),
+                    it -> it.tooSlow().sum());
+        }
+        metrics.watchPort("raft", raftPort, RaftPortCounts::tooMany, RaftPortCounts::tooLarge, RaftPortCounts::tooSlow);
     }
 
     private RaftNode startRaft() throws StartException {

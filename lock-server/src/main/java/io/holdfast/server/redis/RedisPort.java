@@ -5,13 +5,16 @@ import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.redis.keyspace.Keyspace.PublishedMessage;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
+import io.holdfast.redis.server.LimitListener;
 import io.holdfast.redis.server.RedisDoor;
 import io.holdfast.redis.server.Subscriptions;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.grpc.access.AccessControl;
+import io.holdfast.server.grpc.access.ClientLimits;
 import io.holdfast.server.grpc.access.LimitedServerChannel;
+import io.holdfast.server.grpc.access.PortCounts;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -52,12 +55,12 @@ public final class RedisPort implements AutoCloseable {
                 new RedisDoor.Options(
                         new InetSocketAddress(listen.get().host(), listen.get().port()),
                         () -> new LimitedServerChannel(
-                                config.get(ConfigKeys.REDIS_MAX_CONNECTIONS),
-                                ConfigKeys.REDIS_MAX_CONNECTIONS,
-                                access.limits()),
+                                config.get(ConfigKeys.REDIS_MAX_CONNECTIONS), ClientLimits.Port.REDIS, access.limits()),
                         Math.min(
                                 maxBytes,
                                 config.get(ConfigKeys.REDIS_MAX_COMMAND_BYTES).intValue()),
+                        RedisDoor.USUAL_TIMEOUT,
+                        new LimitCounter(access.limits().counts(ClientLimits.Port.REDIS)),
                         tls),
                 client -> new RedisClient(
                         access,
@@ -65,6 +68,18 @@ public final class RedisPort implements AutoCloseable {
                         client,
                         new OrderedCommands(endpoint::executeHere, endpoint::execute, maxBytes)),
                 subscriptions);
+    }
+
+    private record LimitCounter(PortCounts counts) implements LimitListener {
+        @Override
+        public void tooLarge() {
+            counts.tooLarge().increment();
+        }
+
+        @Override
+        public void tooSlow() {
+            counts.tooSlow().increment();
+        }
     }
 
     private static String password(Path file) throws IOException {

@@ -22,6 +22,7 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -112,6 +113,44 @@ class HttpDoorTest {
                 .satisfies(it -> assertThat(it[2]).startsWith("503 Service Unavailable"))
                 .satisfies(it -> assertThat(it[52]).startsWith("200 OK"))
                 .satisfies(it -> assertThat(it[53]).startsWith("400 Bad Request"));
+    }
+
+    private static String largeRelease(String json) {
+        String body = " ".repeat(MAX_BODY - json.length()) + json;
+        return "POST /v1/lock/release HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+                + "Content-Length: " + body.length() + "\r\n\r\n" + body;
+    }
+
+    @Test
+    void large_requests_are_answered_in_their_order_like_small_ones() throws IOException {
+        String last = "GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+
+        String answers = send(largeRelease(RELEASE) + largeRelease("{\"nome\": \"a\"}") + largeRelease("{}") + last);
+
+        assertThat(answers.split("HTTP/1.1 ", -1))
+                .hasSize(5)
+                .satisfies(it -> assertThat(it[1]).startsWith("200 OK"))
+                .satisfies(it -> assertThat(it[2]).startsWith("400 ").contains("INVALID_FIELD", "nome"))
+                .satisfies(it -> assertThat(it[3]).startsWith("400 ").contains("INVALID_FIELD", "owner"))
+                .satisfies(it -> assertThat(it[4]).startsWith("503 "));
+    }
+
+    @Test
+    void large_requests_of_clients_that_have_gone_do_not_count_for_the_limit() throws IOException {
+        // Together they are several times the limit for unanswered requests. Each takes long to parse.
+        String json = "{\"name\": [" + "1,".repeat(MAX_BODY / 2 - 20) + "1]}";
+        for (int i = 0; i < 300; i++) {
+            try (Socket socket = connect()) {
+                socket.getOutputStream().write(largeRelease(json).getBytes(UTF_8));
+            } catch (SocketException e) {
+                // The limit for connections is reached for a moment.
+            }
+        }
+        String last = "GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+
+        await().atMost(Duration.ofSeconds(30))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> send(largeRelease(RELEASE) + last).startsWith("HTTP/1.1 200 "));
     }
 
     @Test

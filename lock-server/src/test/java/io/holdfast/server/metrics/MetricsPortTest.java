@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
@@ -62,6 +63,18 @@ class MetricsPortTest {
                 .contains("holdfast_applied_index 8.0")
                 .contains("holdfast_leases 0.0")
                 .contains("holdfast_lease_time_seconds 20.0");
+    }
+
+    @Test
+    void a_request_above_a_limit_of_the_cluster_is_counted() throws Exception {
+        Applied applied = table.apply(new Position(7, SECOND), List.of(acquire("A", "a")));
+        Applied refused = new Applied(
+                applied.position(), List.of(new Outcome.LimitReached("locks of one principal", 1)), List.of());
+
+        metrics.replica().count(applied, table);
+        metrics.replica().count(refused, table);
+
+        assertThat(get("/metrics").body()).contains("holdfast_quota_reached_total 1.0");
     }
 
     @Test

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,6 +14,9 @@ final class PeerProcessCheck {
     private static final Logger LOG = LoggerFactory.getLogger(PeerProcessCheck.class);
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
+
+    /** Shorter than the time after which a node closes a silent connection and counts it in its metrics. */
+    private static final Duration CONNECTION_TIME = Duration.ofSeconds(8);
 
     private final String host;
     private final int port;
@@ -29,29 +33,32 @@ final class PeerProcessCheck {
     }
 
     /**
-     * Connects to the process and waits until the connection ends.
+     * Connects to the process and waits until the connection ends, but only for some seconds.
      *
-     * @return true if the process has ended: it refuses connections, or closes one before it has sent the greeting. False if it only closed this connection, or cannot be reached
+     * @return true if the process has ended: it refuses connections, or closes one before it has sent the greeting. False if it only closed this connection, keeps it open, or cannot be reached
      */
     boolean hasEnded() {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(host, port), (int) CONNECT_TIMEOUT.toMillis());
+            socket.setSoTimeout((int) CONNECTION_TIME.toMillis());
             return !readToEnd(socket);
         } catch (ConnectException e) {
             return true;
         } catch (IOException e) {
-            LOG.debug("{}:{} cannot be reached", host, port, e);
+            LOG.debug("{}:{} cannot be reached, or keeps the connection open", host, port, e);
             return false;
         }
     }
 
     /** {@return whether the process has sent anything. A node sends a greeting and then waits for a request, which never comes} */
-    private static boolean readToEnd(Socket socket) {
+    private static boolean readToEnd(Socket socket) throws SocketTimeoutException {
         boolean hasData = false;
         try {
             while (socket.getInputStream().read() >= 0) {
                 hasData = true;
             }
+        } catch (SocketTimeoutException e) {
+            throw e;
         } catch (IOException e) {
             LOG.debug("A connection has ended", e);
         }

@@ -19,6 +19,7 @@ import io.holdfast.statemachine.ratis.members.RemovalCheck;
 import io.holdfast.statemachine.ratis.members.RemovedException;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
 import io.holdfast.statemachine.ratis.wire.PeerRpc;
+import io.holdfast.statemachine.ratis.wire.RaftPortCounts;
 import io.holdfast.statemachine.snapshot.StateFacts;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
@@ -65,12 +66,15 @@ public final class RaftNode implements AutoCloseable {
     private final LeaderWatch leaderWatch;
     private final MembershipChanges members;
     private final RemovalCheck removal;
+    private final RaftPortCounts portCounts;
 
     // Null if the node was certainly a member when it started.
     private volatile @Nullable Bootstrap bootstrap;
 
-    private RaftNode(RaftNodeConfig config, LockStateMachine stateMachine, RaftServer server) {
+    private RaftNode(
+            RaftNodeConfig config, LockStateMachine stateMachine, RaftServer server, RaftPortCounts portCounts) {
         this.config = config;
+        this.portCounts = portCounts;
         this.groupId = RaftSettings.groupId(config);
         this.stateMachine = stateMachine;
         this.server = server;
@@ -115,6 +119,11 @@ public final class RaftNode implements AutoCloseable {
         return node;
     }
 
+    /** {@return how many connections the Raft port has closed because of its limits} */
+    public RaftPortCounts portCounts() {
+        return portCounts;
+    }
+
     /** Starts a node without checking folder and port. If the group is null, Ratis opens no log. */
     static RaftNode startUnchecked(RaftNodeConfig config, LockStateMachine stateMachine, @Nullable RaftGroup group)
             throws IOException {
@@ -125,7 +134,8 @@ public final class RaftNode implements AutoCloseable {
                 new InetSocketAddress(config.bindHost(), config.bindPort()),
                 config.self().clientAddress(),
                 config.tls(),
-                new GroupFolderSync(GroupFolder.of(config)));
+                new GroupFolderSync(GroupFolder.of(config)),
+                new RaftPortCounts());
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(config.nodeId()))
                 .setGroup(group)
@@ -135,7 +145,7 @@ public final class RaftNode implements AutoCloseable {
                 // The default FORMAT refuses a folder with data.
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
-        RaftNode node = new RaftNode(config, stateMachine, server);
+        RaftNode node = new RaftNode(config, stateMachine, server, port.counts());
         try {
             server.start();
         } catch (BindException e) {

@@ -593,6 +593,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         if (transactionBytes > options.maxRequestBytes()) {
             transactionFailed = true;
             queue.clear();
+            options.limits().tooLarge();
             throw new CommandException("ERR transaction too large: at most " + options.maxRequestBytes() + " bytes");
         }
         queue.add(words);

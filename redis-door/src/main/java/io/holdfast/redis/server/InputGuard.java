@@ -4,17 +4,43 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
-/** Stops a client that sends a line without end, which Netty's Redis decoder would keep in memory. */
+/**
+ * Stops a client that occupies a connection without using it: it does not complete a command or does not authenticate in time, or it sends a line without end, which Netty's Redis decoder would keep in memory. Used only by the thread of the connection.
+ *
+ * <p>An idle client that may send commands stays connected, as with Redis: connection pools and subscribers rely on that.
+ */
 final class InputGuard extends ChannelInboundHandlerAdapter {
     /** Most bytes without a complete message. Contents of strings are messages as soon as they arrive. */
     static final int MAX_LINE = 64 * 1024;
 
     private final RequestDecoder requests;
+    private final RedisDoor.Options options;
+    private final BooleanSupplier isAuthenticated;
     private long unreadBytes;
+    private @Nullable ScheduledFuture<?> loginCheck;
+    private @Nullable ScheduledFuture<?> commandCheck;
 
-    InputGuard(RequestDecoder requests) {
+    InputGuard(RequestDecoder requests, RedisDoor.Options options, BooleanSupplier isAuthenticated) {
         this.requests = requests;
+        this.options = options;
+        this.isAuthenticated = isAuthenticated;
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+        if (!isAuthenticated.getAsBoolean()) {
+            loginCheck = afterTimeout(context, () -> {
+                if (!isAuthenticated.getAsBoolean()) {
+                    refuse(context, "the client did not authenticate");
+                }
+            });
+        }
+        context.fireChannelActive();
     }
 
     @Override
@@ -25,7 +51,60 @@ final class InputGuard extends ChannelInboundHandlerAdapter {
         if (requests.messages() != messagesBefore) {
             unreadBytes = 0;
         } else if (unreadBytes > MAX_LINE) {
+            options.limits().tooLarge();
             context.fireExceptionCaught(new DecoderException("too big inline request"));
+        }
+        if (commandCheck == null) {
+            checkCommandLater(context);
+        }
+    }
+
+    /** Starts the time for a command of which only a part has arrived. */
+    private void checkCommandLater(ChannelHandlerContext context) {
+        commandCheck = null;
+        if (!hasPartOfCommand() || !context.channel().isActive()) {
+            return;
+        }
+        long commands = requests.commands();
+        boolean wasReading = isReading(context);
+        commandCheck = afterTimeout(context, () -> {
+            if (hasPartOfCommand() && requests.commands() == commands && wasReading && isReading(context)) {
+                refuse(context, "the command did not arrive");
+            } else {
+                checkCommandLater(context);
+            }
+        });
+    }
+
+    private boolean hasPartOfCommand() {
+        return unreadBytes > 0 || requests.isWithinCommand();
+    }
+
+    /** The server stops reading while many replies are pending. That time does not count against the client. */
+    private static boolean isReading(ChannelHandlerContext context) {
+        return context.channel().config().isAutoRead();
+    }
+
+    private ScheduledFuture<?> afterTimeout(ChannelHandlerContext context, Runnable check) {
+        return context.executor().schedule(check, options.timeout().toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    private void refuse(ChannelHandlerContext context, String reason) {
+        options.limits().tooSlow();
+        context.fireExceptionCaught(
+                new DecoderException(reason + " within " + options.timeout().toMillis() + " ms"));
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        cancel(loginCheck);
+        cancel(commandCheck);
+        context.fireChannelInactive();
+    }
+
+    private static void cancel(@Nullable ScheduledFuture<?> check) {
+        if (check != null) {
+            check.cancel(false);
         }
     }
 }

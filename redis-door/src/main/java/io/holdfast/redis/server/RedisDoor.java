@@ -18,12 +18,16 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** A server for Redis clients. */
 public final class RedisDoor implements AutoCloseable {
+    /** Enough for a person who types a password into {@code redis-cli}. */
+    public static final Duration USUAL_TIMEOUT = Duration.ofSeconds(30);
+
     private static final int THREADS = 2;
 
     /** A connection stops reading above the first number of bytes that wait to be sent, until the second is reached. */
@@ -43,12 +47,16 @@ public final class RedisDoor implements AutoCloseable {
      * @param address where to listen; port 0 for any free one
      * @param socket creates the socket that accepts connections, and can limit their number
      * @param maxRequestBytes most bytes of one command or transaction
+     * @param timeout how long a client can take to complete a command, and to authenticate if it must
+     * @param limits is told when a client reaches a limit
      * @param tls encrypts the connections; empty if clients connect without TLS
      */
     public record Options(
             InetSocketAddress address,
             ChannelFactory<? extends ServerChannel> socket,
             int maxRequestBytes,
+            Duration timeout,
+            LimitListener limits,
             Optional<SslContext> tls) {
         /**
          * Makes options with the usual limits and without TLS.
@@ -57,7 +65,8 @@ public final class RedisDoor implements AutoCloseable {
          * @return the options
          */
         public static Options at(InetSocketAddress address) {
-            return new Options(address, NioServerSocketChannel::new, 1 << 20, Optional.empty());
+            return new Options(
+                    address, NioServerSocketChannel::new, 1 << 20, USUAL_TIMEOUT, LimitListener.NONE, Optional.empty());
         }
     }
 
@@ -96,9 +105,9 @@ public final class RedisDoor implements AutoCloseable {
 
     /** Makes a channel speak the Redis protocol. */
     static void addHandlers(Channel client, Options options, CommandSubmitter commands, Subscriptions subscriptions) {
-        RequestDecoder requests = new RequestDecoder(options.maxRequestBytes());
+        RequestDecoder requests = new RequestDecoder(options.maxRequestBytes(), options.limits());
         client.pipeline()
-                .addLast(new InputGuard(requests))
+                .addLast(new InputGuard(requests, options, commands::isAuthenticated))
                 .addLast(new RedisDecoder(InputGuard.MAX_LINE, FixedRedisMessagePool.INSTANCE, true))
                 .addLast(requests)
                 .addLast(new ClientConnection(options, commands, subscriptions));

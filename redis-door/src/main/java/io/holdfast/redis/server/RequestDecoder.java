@@ -20,6 +20,7 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
     private static final int MAX_WORDS = 100_000;
 
     private final int maxBytes;
+    private final LimitListener limits;
     private final List<String> words = new ArrayList<>();
     private final StringBuilder word = new StringBuilder();
     private long missingWords;
@@ -31,8 +32,20 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
     /** Messages received so far, which shows that the decoder makes progress. */
     private long messages;
 
-    RequestDecoder(int maxBytes) {
+    private long commands;
+
+    RequestDecoder(int maxBytes, LimitListener limits) {
         this.maxBytes = maxBytes;
+        this.limits = limits;
+    }
+
+    /** {@return the number of complete commands so far} */
+    long commands() {
+        return commands;
+    }
+
+    boolean isWithinCommand() {
+        return missingWords > 0;
     }
 
     long messages() {
@@ -57,6 +70,7 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
     private void read(ChannelHandlerContext context, Object message) {
         if (message instanceof InlineCommandRedisMessage inline && missingWords == 0) {
             List<String> command = InlineCommand.split(inline.content());
+            commands++;
             if (!command.isEmpty()) {
                 context.fireChannelRead(command);
             }
@@ -83,6 +97,7 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
     private void count(int length) {
         bytes += length;
         if (bytes > maxBytes) {
+            limits.tooLarge();
             throw new DecoderException("command too large: at most " + maxBytes + " bytes");
         }
     }
@@ -96,6 +111,7 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
         if (--missingWords == 0) {
             List<String> command = List.copyOf(words);
             words.clear();
+            commands++;
             context.fireChannelRead(command);
         }
     }

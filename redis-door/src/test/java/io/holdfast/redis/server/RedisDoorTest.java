@@ -35,7 +35,13 @@ class RedisDoorTest {
     private RedisDoor start(CommandSubmitter commands) throws IOException {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         return RedisDoor.start(
-                new RedisDoor.Options(address, NioServerSocketChannel::new, MAX_REQUEST, Optional.empty()),
+                new RedisDoor.Options(
+                        address,
+                        NioServerSocketChannel::new,
+                        MAX_REQUEST,
+                        RedisDoor.USUAL_TIMEOUT,
+                        LimitListener.NONE,
+                        Optional.empty()),
                 client -> commands,
                 subscriptions);
     }

@@ -67,7 +67,12 @@ class RequestFuzzTest {
             return keyspace.submit(command);
         };
         RedisDoor.Options options = new RedisDoor.Options(
-                new InetSocketAddress(0), NioServerSocketChannel::new, MAX_REQUEST, Optional.empty());
+                new InetSocketAddress(0),
+                NioServerSocketChannel::new,
+                MAX_REQUEST,
+                RedisDoor.USUAL_TIMEOUT,
+                LimitListener.NONE,
+                Optional.empty());
         for (int seed = 0; seed < inputs; seed++) {
             Random random = new Random(seed);
             String input = input(random);
@@ -96,7 +101,12 @@ class RequestFuzzTest {
     void a_line_without_end_is_not_kept_in_memory() {
         Subscriptions subscriptions = new Subscriptions();
         RedisDoor.Options options = new RedisDoor.Options(
-                new InetSocketAddress(0), NioServerSocketChannel::new, MAX_REQUEST, Optional.empty());
+                new InetSocketAddress(0),
+                NioServerSocketChannel::new,
+                MAX_REQUEST,
+                RedisDoor.USUAL_TIMEOUT,
+                LimitListener.NONE,
+                Optional.empty());
         for (String start : List.of("$", "*", "GET ", "*1\r\n$")) {
             EmbeddedChannel channel = new EmbeddedChannel();
             RedisDoor.addHandlers(channel, options, new InMemoryCommands(subscriptions), subscriptions);

@@ -1,5 +1,6 @@
 package io.holdfast.server.grpc.access;
 
+import io.holdfast.server.config.ConfigKey;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.grpc.convert.ApiException;
@@ -29,6 +30,25 @@ public final class ClientLimits {
 
     private final AtomicLong refusedConnections = new AtomicLong();
     private final AtomicLong refusedRequests = new AtomicLong();
+
+    private final Map<Port, PortCounts> counts = new ConcurrentHashMap<>();
+
+    /** The ports for clients. */
+    public enum Port {
+        /** The port of the gRPC API. */
+        CLIENT(ConfigKeys.MAX_CONNECTIONS),
+        /** The port of the HTTP API and the console. */
+        HTTP(ConfigKeys.HTTP_MAX_CONNECTIONS),
+        /** The port for Redis clients. */
+        REDIS(ConfigKeys.REDIS_MAX_CONNECTIONS);
+
+        /** The name of the configuration key that limits the connections. */
+        final String connectionsKey;
+
+        Port(ConfigKey<Integer> connectionsKey) {
+            this.connectionsKey = connectionsKey.toString();
+        }
+    }
 
     /** The number of requests in one second. */
     private record Second(long number, int count) {}
@@ -100,6 +120,11 @@ public final class ClientLimits {
                             + ConfigKeys.MAX_REQUESTS_PER_SECOND + "); try again later",
                     Map.of("limit", Integer.toString(most)));
         }
+    }
+
+    /** {@return how often the clients of a port have reached its limits} */
+    public PortCounts counts(Port port) {
+        return counts.computeIfAbsent(port, it -> new PortCounts());
     }
 
     private long second() {

@@ -1,6 +1,5 @@
 package io.holdfast.server.grpc.access;
 
-import io.holdfast.server.config.ConfigKey;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.net.InetSocketAddress;
@@ -14,7 +13,7 @@ public final class LimitedServerChannel extends NioServerSocketChannel {
     private static final Logger LOG = LoggerFactory.getLogger(LimitedServerChannel.class);
 
     private final int maxConnections;
-    private final ConfigKey<Integer> key;
+    private final ClientLimits.Port port;
     private final ClientLimits clients;
 
     // Incremented by the accepting thread, decremented by the threads of the connections.
@@ -26,12 +25,12 @@ public final class LimitedServerChannel extends NioServerSocketChannel {
      * Creates a socket that is not bound yet.
      *
      * @param maxConnections the limit
-     * @param key the configuration key that sets it, for the log
+     * @param port the port, for the log and the metrics
      * @param clients the limit for each address
      */
-    public LimitedServerChannel(int maxConnections, ConfigKey<Integer> key, ClientLimits clients) {
+    public LimitedServerChannel(int maxConnections, ClientLimits.Port port, ClientLimits clients) {
         this.maxConnections = maxConnections;
-        this.key = key;
+        this.port = port;
         this.clients = clients;
     }
 
@@ -56,6 +55,7 @@ public final class LimitedServerChannel extends NioServerSocketChannel {
             } else {
                 accepted.remove(i);
                 connection.unsafe().closeForcibly();
+                clients.counts(port).tooMany().increment();
                 warnOnce();
             }
         }
@@ -65,7 +65,10 @@ public final class LimitedServerChannel extends NioServerSocketChannel {
     private void warnOnce() {
         if (!isFull) {
             isFull = true;
-            LOG.warn("The limit of {} connections is reached ({}): further ones are closed", maxConnections, key);
+            LOG.warn(
+                    "The limit of {} connections is reached ({}): further ones are closed",
+                    maxConnections,
+                    port.connectionsKey);
         }
     }
 }

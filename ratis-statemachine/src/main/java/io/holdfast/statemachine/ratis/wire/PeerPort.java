@@ -42,7 +42,10 @@ final class PeerPort implements RaftServerRpc {
     PeerPort(RaftServer server, PeerRpc.Settings settings) {
         this.settings = settings;
         this.listener = new RaftPortListener(
-                new RaftRequestHandler(server, settings.folders())::answer, settings.clientAddress(), settings.tls());
+                new RaftRequestHandler(server, settings.folders())::answer,
+                settings.clientAddress(),
+                settings.tls(),
+                settings.counts());
         this.connections = new PeerConnections(settings.tls(), CONNECT_TIMEOUT);
         this.timeout = Duration.ofMillis(
                 RaftServerConfigKeys.Rpc.requestTimeout(server.getProperties()).toLong(TimeUnit.MILLISECONDS));

@@ -25,8 +25,10 @@ public final class PeerRpc implements RpcType {
      * @param clientAddress the {@code HOST:PORT} for clients, which is sent to a client that connects to this port by mistake
      * @param tls encrypts the connections and checks the certificates of other nodes
      * @param folders syncs the files of this node before other nodes rely on them
+     * @param counts counts the connections that are closed because of a limit
      */
-    public record Settings(InetSocketAddress bind, String clientAddress, PeerTls tls, FolderSync folders) {}
+    public record Settings(
+            InetSocketAddress bind, String clientAddress, PeerTls tls, FolderSync folders, RaftPortCounts counts) {}
 
     /** Only for Ratis. Other classes use {@link #choose}. */
     public PeerRpc() {}

@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.SequenceInputStream;
 import java.net.InetSocketAddress;
+import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
@@ -20,6 +21,8 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -65,7 +68,13 @@ final class RaftPortListener implements Closeable {
     private final Function<RaftNettyServerRequestProto, RaftNettyServerReplyProto> handler;
     private final String clientAddress;
     private final PeerTls tls;
+    private final RaftPortCounts counts;
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
+
+    /** Threads are reused, because a program that connects again and again would otherwise start hundreds each second. */
+    private final ExecutorService threads = Executors.newCachedThreadPool(
+            Thread.ofPlatform().daemon().name("holdfast-raft-peer").factory());
+
     private final AtomicLong warnedOfLimitNanos = new AtomicLong(System.nanoTime() - WARNING_INTERVAL.toNanos());
     private final AtomicLong warnedOfRefusalNanos = new AtomicLong(System.nanoTime() - WARNING_INTERVAL.toNanos());
     private volatile @Nullable ServerSocketChannel port;
@@ -89,14 +98,17 @@ final class RaftPortListener implements Closeable {
      * @param handler answers a request. It can take some time, and must not throw an exception
      * @param clientAddress the {@code HOST:PORT} for clients, which is sent to a client that connects to this port by mistake
      * @param tls checks the certificates of other nodes
+     * @param counts counts the connections that are closed because of a limit
      */
     RaftPortListener(
             Function<RaftNettyServerRequestProto, RaftNettyServerReplyProto> handler,
             String clientAddress,
-            PeerTls tls) {
+            PeerTls tls,
+            RaftPortCounts counts) {
         this.handler = handler;
         this.clientAddress = clientAddress;
         this.tls = tls;
+        this.counts = counts;
     }
 
     /**
@@ -120,6 +132,7 @@ final class RaftPortListener implements Closeable {
                 LockSupport.parkNanos(PAUSE_NANOS); // the process can have too many open files
             }
         }
+        threads.shutdown();
     }
 
     private void accept(Connection connection) {
@@ -128,15 +141,17 @@ final class RaftPortListener implements Closeable {
             return;
         }
         connections.add(connection);
-        Thread.ofPlatform().daemon().name("holdfast-raft-peer").start(() -> serve(connection));
+        threads.execute(() -> serve(connection));
     }
 
     /** Closes the connection that has been idle longest, preferably one without any request. Fails if all connections wait for a reply. */
     private boolean makeRoom() {
+        long now = System.nanoTime();
         Optional<Connection> leastUseful = connections.stream()
                 .filter(connection -> !connection.isBeingAnswered)
                 .min(Comparator.<Connection, Boolean>comparing(connection -> connection.hasSentRequest)
-                        .thenComparing(connection -> connection.lastRequestNanos - System.nanoTime()));
+                        .thenComparingLong(connection -> connection.lastRequestNanos - now));
+        counts.tooMany.increment();
         warnOfLimit(leastUseful);
         leastUseful.ifPresent(this::close);
         return leastUseful.isPresent();
@@ -203,7 +218,13 @@ final class RaftPortListener implements Closeable {
                 answerAll(connection, in, out, Optional.empty());
             }
         } catch (SocketTimeoutException e) {
+            if (!connection.hasSentRequest) {
+                counts.tooSlow.increment();
+            }
             LOG.debug("Closed an idle connection: {}", channel);
+        } catch (ProtocolException e) {
+            counts.tooLarge.increment();
+            warnOfRefusal(connection, String.valueOf(e.getMessage()));
         } catch (IOException e) {
             LOG.debug("A connection has ended", e);
         } finally {

@@ -69,7 +69,7 @@ class PeerConnectionsTest {
 
     private RaftPortListener listen(Function<RaftNettyServerRequestProto, RaftNettyServerReplyProto> handler)
             throws IOException {
-        RaftPortListener listener = new RaftPortListener(handler, "127.0.0.1:7401", tls);
+        RaftPortListener listener = new RaftPortListener(handler, "127.0.0.1:7401", tls, new RaftPortCounts());
         listeners.add(listener);
         listener.listen(address);
         return listener;

@@ -122,7 +122,8 @@ class PeerTlsTest extends PeerConnectionsTest {
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
         }
-        try (RaftPortListener listener = new RaftPortListener(PeerTlsTest::answer, "127.0.0.1:7401", to)) {
+        try (RaftPortListener listener =
+                new RaftPortListener(PeerTlsTest::answer, "127.0.0.1:7401", to, new RaftPortCounts())) {
             listener.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             try (PeerConnection connection = PeerConnection.open("127.0.0.1:" + port, from, PATIENCE)) {
                 return connection.ask(request, PATIENCE);
