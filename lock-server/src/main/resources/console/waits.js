@@ -4,7 +4,7 @@ import { h, lockName, ownerText } from './ui.js'
 
 export const ownerKey = owner => owner.id ?? `session ${owner.sessionId}`
 
-/** The edges that belong to deadlocks. Without them, each chain of waits ends at a client that can go on. */
+/** The edges that belong to deadlocks. Without them, each chain of waits ends at a client that can continue. */
 export function deadlocks(edges) {
   let rest = edges
   for (;;) {
@@ -40,6 +40,6 @@ export const waitLine = edge => h('li', null,
 export function deadlockNote(edges) {
   const locked = deadlocks(edges)
   return locked.length > 0 && h('section', { class: 'note bad' },
-    h('strong', null, 'Deadlock. '), 'These clients wait for each other and cannot go on. Revoke one of the locks:',
+    h('strong', null, 'Deadlock. '), 'These clients wait for each other and cannot continue. Revoke one of the locks:',
     h('ul', null, locked.slice(0, 10).map(waitLine)))
 }

@@ -33,7 +33,7 @@ public final class AccessAdmin {
     }
 
     /**
-     * Who a client is to the cluster.
+     * The identity of a client, as the cluster sees it.
      *
      * @param name the principal; empty if the client has no credentials
      * @param permissions what it can do

@@ -2,7 +2,7 @@ package io.holdfast.client;
 
 import java.util.UUID;
 
-/** Who holds a lock or waits for it. */
+/** The owner that holds a lock or waits for it. */
 public sealed interface Owner {
     /**
      * A one-shot owner: each of its locks has a lease of its own.

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** Who held a lock at a certain time. The cluster records only the latest events. */
+/** The holders of a lock at a certain time. The cluster records only the latest events. */
 public sealed interface PastHolders {
     /**
      * The holders are known.

@@ -27,10 +27,9 @@ public final class RedisFence {
     /** Sets the key to the one argument. */
     public static final RedisFence SET = of("redis.call('SET', KEYS[1], ARGV[1])");
 
-    // Tokens have 64 bits and Lua's numbers 53, so tokens are compared as text: the shorter one is the lower.
-    // ARGV[3] is the key that earlier versions used for the token, if it was another one. A Redis Cluster may refuse
-    // it,
-    // and then has no token there: earlier versions could not write to such a key on a cluster.
+    // Tokens have 64 bits and Lua's numbers 53, so tokens are compared as text: the shorter one is the lower. ARGV[3]
+    // is the key that earlier versions used for the token, if it was another one. A Redis Cluster may refuse it, and
+    // then has no token there: earlier versions could not write to such a key on a cluster.
     private static final String SCRIPT = """
         local function write(KEYS, ARGV)
           WRITE

@@ -33,7 +33,7 @@ final class LockHistory {
         return new HistoryView(latestFirst, state.events.firstIndex());
     }
 
-    /** Who held the lock after the entry with this index. */
+    /** Returns the holders of the lock after the entry with this index. */
     HeldAt heldAt(LockName name, long logIndex) {
         if (logIndex > state.appliedIndex()) {
             return new HeldAt.NotYet();
@@ -41,7 +41,7 @@ final class LockHistory {
         return state.events.coversIndex(logIndex) ? held(name, logIndex + 1) : tooOld();
     }
 
-    /** Who held the lock after all entries up to this lease time. */
+    /** Returns the holders of the lock after all entries up to this lease time. */
     HeldAt heldAtTime(LockName name, long nanos) {
         if (nanos > state.clockNanos()) {
             return new HeldAt.NotYet();
@@ -49,7 +49,7 @@ final class LockHistory {
         return state.events.coversTime(nanos) ? held(name, state.events.firstIndexAfterTime(nanos)) : tooOld();
     }
 
-    /** Who held the lock when the leaders' wall clocks showed this time. */
+    /** Returns the holders of the lock when the leaders' wall clocks showed this time. */
     HeldAt heldAtWallTime(LockName name, long millis) {
         long[] moments = state.events.momentsAt(millis);
         if (moments.length > 0) {

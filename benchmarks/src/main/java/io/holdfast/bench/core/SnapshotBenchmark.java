@@ -64,7 +64,7 @@ public class SnapshotBenchmark {
         var unused = save();
     }
 
-    /** As many locks are taken anew. */
+    /** The same number of new locks is acquired. */
     @Setup(Level.Invocation)
     public void change() {
         BenchmarkStore changing = Objects.requireNonNull(store);

@@ -40,7 +40,7 @@ final class CertificateFiles {
      *
      * @param folder where the files will be
      * @param names the names of the certificates and their files
-     * @param hosts the hosts of those that belong to nodes
+     * @param hosts the hosts of the certificates that belong to nodes
      */
     static void make(Path folder, List<String> names, Map<String, List<String>> hosts) {
         Path certificate = folder.resolve("ca.pem");

@@ -11,7 +11,7 @@ enum Victims {
     MAJORITY,
     ALL;
 
-    /** {@return those that are running} */
+    /** {@return the nodes that are running} */
     List<NodeProcess> among(FaultTargets targets, Random random) {
         List<NodeProcess> running = targets.running(random);
         int majority = targets.cluster().nodes().size() / 2 + 1;

@@ -6,7 +6,7 @@ import io.holdfast.core.model.LeaseOwner;
 import java.util.List;
 import java.util.Optional;
 
-/** Who held a lock at a moment in the past. */
+/** The holders of a lock at a moment in the past. */
 public sealed interface HeldAt {
     /**
      * The holders are known.

@@ -35,7 +35,7 @@ final class RedisClient implements CommandSubmitter {
     /**
      * Creates it for a new connection.
      *
-     * @param password whoever sends it can use all keys; empty if there is none
+     * @param password a client that sends it can use all keys; empty if there is none
      */
     RedisClient(AccessControl access, Optional<String> password, SocketAddress address, OrderedCommands commands) {
         this.access = access;

@@ -61,8 +61,7 @@ public final class LockStateMachine extends BaseStateMachine {
     private final ReplicaListener listener;
     private final FatalListener fatalListener;
 
-    // Keeps the calls about leadership in order, because they come from several threads. It is never taken while
-    // the
+    // Keeps the calls about leadership in order, because they come from several threads. It is never taken while the
     // lock of the table is held.
     private final ReentrantLock leadershipLock = new ReentrantLock();
 

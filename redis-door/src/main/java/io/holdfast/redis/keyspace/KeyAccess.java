@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Who sends a command, and the keys that this client can use.
+ * The sender of a command, and the keys that this client can use.
  *
  * @param readable the beginnings of the names of keys that it can read
  * @param writable the beginnings of the names of keys that it can change

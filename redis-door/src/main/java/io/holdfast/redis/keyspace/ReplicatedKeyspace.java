@@ -230,7 +230,7 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
             lockName(name).ifPresent(it -> locks.release(it, expired));
         }
 
-        /** Shows only the beginning of the value, because whoever knows all of it can release the lock. */
+        /** Shows only the beginning of the value, because a client that knows all of it can release the lock. */
         private static String shown(String owner) {
             String start = owner.substring(0, Math.min(MAX_SHOWN, owner.length() / 2));
             return start.isEmpty()

@@ -266,7 +266,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
                         ReplyWriter.size(reply) <= MAX_REPLY
                                 ? reply
                                 : new RedisReply.ErrorReply("ERR the reply has more than " + MAX_REPLY + " bytes"));
-                if (!running && !isAdvanceDue) { // if it is running, the command ended at once, and its caller goes on
+                if (!running && !isAdvanceDue) { // if it is running, the command ended at once, and the caller proceeds
                     // After the other replies of the same log entry, so that one write sends all of them.
                     isAdvanceDue = true;
                     context().executor().execute(this::advance);

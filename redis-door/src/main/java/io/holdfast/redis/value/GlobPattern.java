@@ -37,7 +37,7 @@ public final class GlobPattern {
         return p == pattern.length();
     }
 
-    /** {@return where the pattern goes on after one character; -1 if the character does not match} */
+    /** {@return where the pattern continues after one character; -1 if the character does not match} */
     private static int matchOne(String pattern, int start, char c) {
         int p = start;
         switch (pattern.charAt(p)) {

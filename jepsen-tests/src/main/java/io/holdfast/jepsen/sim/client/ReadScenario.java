@@ -50,7 +50,7 @@ final class ReadScenario {
         }
     }
 
-    /** If a lease covers several locks, its client goes on renewing the others. */
+    /** If a lease covers several locks, its client continues to renew the others. */
     private static boolean hasOwnLease(HoldView hold) {
         return hold.owner() instanceof LeaseOwner.OneShot && !hold.label().startsWith(LockScenario.SET_LABEL);
     }

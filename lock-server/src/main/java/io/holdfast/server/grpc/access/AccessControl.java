@@ -60,7 +60,7 @@ public final class AccessControl {
     /**
      * Creates it for a cluster without principals, until {@link #update} reports some.
      *
-     * @param tokens the content of the file {@code access.tokens}; whoever has one of them can do everything
+     * @param tokens the content of the file {@code access.tokens}; a client with one of them can do everything
      * @param audit records refusals and administration
      * @param limits limits for each client
      */

@@ -88,7 +88,7 @@ final class MethodPermissions {
             return namespace.isEmpty() ? List.of() : List.of(namespace + "/");
         }));
 
-        // Whoever knows the id of a session may use it, and everybody may ask for the state of the nodes.
+        // A client that knows the id of a session may use it, and everybody may ask for the state of the nodes.
         List.of(
                         SessionServiceGrpc.getRenewSessionsMethod(),
                         SessionServiceGrpc.getGetSessionMethod(),

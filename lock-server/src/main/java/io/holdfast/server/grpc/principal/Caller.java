@@ -6,7 +6,7 @@ import io.holdfast.v1.AccessRule.Permission;
 import java.util.List;
 
 /**
- * Who sends a request.
+ * The sender of a request.
  *
  * @param name the principal; empty if the request has no credentials
  * @param rules the permissions

@@ -1,4 +1,4 @@
-/** Who can do what: the principals and their permissions, as a part of the replicated state. */
+/** The principals and their permissions, as a part of the replicated state. */
 @NullMarked
 package io.holdfast.server.grpc.principal;
 

@@ -67,8 +67,7 @@ public final class RaftSettings {
 
     private static void setLog(RaftProperties properties) {
         // By default Ratis appends a second entry after each commit. This doubles the disk syncs, and the log of an
-        // idle
-        // cluster grows.
+        // idle cluster grows.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
         // Otherwise a follower that could not write an entry confirms it when the leader sends it again: it finds the
         // entry in memory and does not check the disk (seen with Ratis 3.3.0 and a full disk). Costs some CPU time.
@@ -97,8 +96,7 @@ public final class RaftSettings {
         // A new member can be silent while it loads a snapshot. By default the leader gives up after 1.8 s.
         RaftServerConfigKeys.setStagingTimeout(properties, TimeDuration.valueOf(15, TimeUnit.SECONDS));
         // By default Ratis closes a node that was frozen for a minute. This is not necessary for safety: the node
-        // detects
-        // that it is behind, and catches up.
+        // detects that it is behind, and catches up.
         RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(1, TimeUnit.DAYS));
         // A leader that lost its majority waits before it becomes a candidate again, so that a node with better
         // connections can become the leader. The default of 10 s is too long if only its log has the last entry.

@@ -32,8 +32,7 @@ public final class MetaGuard {
     private static final Logger LOG = LoggerFactory.getLogger(MetaGuard.class);
 
     // File systems measure time in steps of some milliseconds, so two versions of a file can have the same time. A file
-    // is
-    // therefore saved only after it has not changed for this time.
+    // is therefore saved only after it has not changed for this time.
     private static final Duration MIN_AGE = Duration.ofMillis(100);
 
     // More elections than are possible in the fraction of a second between the last save and the failure.
@@ -182,8 +181,7 @@ public final class MetaGuard {
         if (saved.isPresent()) {
             checkContent(saved.get().print(), saved.get().checksum(), file, bytes);
             // After a start Ratis applies the log again and writes each list of members in it once more, the oldest
-            // first. A
-            // node that is killed then has an older list, but the log contains the later ones.
+            // first. A node that is killed then has an older list, but the log contains the later ones.
             boolean hasLaterInLog = log.firstIndex() <= index + 1 && saved.get().index() <= log.lastIndex();
             if (index < saved.get().index() && !hasLaterInLog) {
                 throw new DamagedDataException(

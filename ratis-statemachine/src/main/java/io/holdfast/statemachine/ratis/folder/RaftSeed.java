@@ -29,8 +29,7 @@ public final class RaftSeed {
         Checkpoint checkpoint = BackupSeed.plant(files, group.root(), config.cluster(), config.keyspaces());
         SavedMembership.MEMBER.write(config.folder());
         // This file is written last. Without it the node does not start, so it never starts with incomplete data. If
-        // this
-        // folder were empty, Ratis would take the node for a new one and delete the checkpoint.
+        // this folder were empty, Ratis would take the node for a new one and delete the checkpoint.
         Files.createDirectories(group.current());
         Folders.write(group.meta(), new RaftMeta(checkpoint.term(), "").bytes());
         Folders.force(group.root());

@@ -34,8 +34,7 @@ public final class Snapshotter implements AutoCloseable {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
     // Additional snapshots that are kept while the leader sends one. The number is limited, because a follower that
-    // never
-    // returns must not fill the disk.
+    // never returns must not fill the disk.
     private static final int EXTRA_WHILE_SENDING = 5;
 
     private final StateStore store;
