@@ -16,14 +16,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands at a node that asks for an access token, each a process. */
+/** Runs commands as processes against a node that requires an access token. */
 @Timeout(180)
 class AccessIT {
     @TempDir
     Path folder;
 
     @Test
-    void who_has_no_access_token_is_not_allowed_and_the_exit_code_says_so() throws Exception {
+    void a_client_without_an_access_token_is_denied_and_the_exit_code_says_so() throws Exception {
         Path tokens = Files.writeString(folder.resolve("tokens"), "a-token-0123456789\n");
         MemberConfig member = new MemberConfig("n1", FreePort.next(), FreePort.next());
         Path file = Files.writeString(
@@ -72,7 +72,7 @@ class AccessIT {
         assertThat(again.err()).contains("n1.pem exists, so nothing was made");
     }
 
-    /** Else it would go unencrypted, whatever its user believes. */
+    /** Otherwise the connection would be unencrypted, although the user expects encryption. */
     @Test
     void a_certificate_without_an_authority_is_refused() throws Exception {
         CommandLineRun run = CommandLineRun.of(

@@ -32,7 +32,7 @@ public record CommandLineRun(int code, String out, String err) {
         return run(entry -> !SERVER.matcher(entry).find(), arguments);
     }
 
-    /** Starts a command that goes on for a while. */
+    /** Starts a long-running command. */
     public static Process start(String... arguments) throws IOException {
         return start(entry -> !name(entry).startsWith("logback-"), arguments);
     }
@@ -61,7 +61,7 @@ public record CommandLineRun(int code, String out, String err) {
                 Main.class.getName()));
         line.addAll(List.of(arguments));
         if (Runtime.version().feature() >= 23) {
-            line.add(1, "--sun-misc-unsafe-memory-access=allow"); // as the launcher does: Netty's way of old
+            line.add(1, "--sun-misc-unsafe-memory-access=allow"); // as in the launcher: Netty's old behavior
         }
         return new ProcessBuilder(line).start();
     }

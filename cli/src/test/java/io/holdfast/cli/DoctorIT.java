@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a person on call and a person who installs a node read, each command a process. */
+/** Checks the output that an on-call engineer or an installer reads. Each command is a process. */
 @Tag("faults")
 @Timeout(180)
 final class DoctorIT {
@@ -100,7 +100,7 @@ final class DoctorIT {
     }
 
     @Test
-    void a_cluster_that_cannot_be_reached_is_told_with_each_address() throws Exception {
+    void an_unreachable_cluster_is_reported_with_each_address() throws Exception {
         String nobody = FreePort.next().toString();
         CommandLineRun run = CommandLineRun.withoutServer("doctor", "--endpoints", nobody);
 
@@ -125,7 +125,7 @@ final class DoctorIT {
                 .contains("\nok       ports         free")
                 .contains("to reach the disk")
                 .contains("0 of 1 other nodes run; a new cluster starts when all of them do");
-        assertThat(folder.resolve("fresh")).as("nothing is made").doesNotExist();
+        assertThat(folder.resolve("fresh")).as("nothing is created").doesNotExist();
 
         assertThat(CommandLineRun.of("doctor", "--config", file.toString()).out())
                 .contains("is in use: the node is running");

@@ -109,7 +109,7 @@ final class InputIT {
 
     @Test
     void a_read_that_fails_has_certainly_changed_nothing() throws Exception {
-        // Takes connections, and answers none.
+        // Accepts connections but never answers.
         try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             String at = "127.0.0.1:" + silent.getLocalPort();
             assertThat(CommandLineRun.of("--endpoints", at, "get", "x", "--timeout", "1s"))
@@ -122,7 +122,7 @@ final class InputIT {
     }
 
     @Test
-    void an_endpoint_that_cannot_be_right_is_refused_in_one_line() throws Exception {
+    void an_invalid_endpoint_is_refused_in_one_line() throws Exception {
         assertThat(CommandLineRun.of("get", "x", "--endpoints", "127.0.0.1:99999"))
                 .isEqualTo(new CommandLineRun(
                         2, "", "holdfast: --endpoints has \"127.0.0.1:99999\"; the port must be 1 to 65535\n"));

@@ -76,7 +76,7 @@ final class LockModelIT {
     }
 
     @Test
-    void permits_of_a_semaphore_are_taken_and_given_back_in_part() throws Exception {
+    void permits_of_a_semaphore_are_acquired_and_partly_released() throws Exception {
         String[] three = {"acquire", "gpu", "--permits", "3", "--capacity", "4", "--owner", "A", "--ttl", "5m"};
         assertThat(holdfast(three).out()).contains("\n  mode       3 of 4 permits\n");
         assertThat(holdfast("acquire", "gpu", "--permits", "2", "--capacity", "4"))
@@ -97,7 +97,7 @@ final class LockModelIT {
     }
 
     @Test
-    void what_does_not_go_together_is_refused_by_field() throws Exception {
+    void conflicting_options_are_refused_by_field() throws Exception {
         assertThat(holdfast("acquire", "x", "--permits", "2").err())
                 .isEqualTo("holdfast: --capacity is missing: how many permits does the semaphore have?\n");
         assertThat(holdfast("acquire", "x", "--shared", "--capacity", "2").code())
@@ -113,7 +113,7 @@ final class LockModelIT {
     }
 
     @Test
-    void several_locks_are_obtained_as_one_or_not_at_all() throws Exception {
+    void several_locks_are_acquired_together_or_not_at_all() throws Exception {
         CommandLineRun all = holdfast("lock-all", "acc/2", "acc/1", "--owner", "T", "--ttl", "5m", "-o", "json");
         assertThat(all.out())
                 .startsWith("{\"names\":[\"acc/1\",\"acc/2\"],\"token\":\"")
@@ -165,7 +165,7 @@ final class LockModelIT {
     }
 
     @Test
-    void a_lock_is_passed_on_and_revoked_only_when_confirmed() throws Exception {
+    void a_lock_is_handed_off_and_revoked_only_when_confirmed() throws Exception {
         var held = holdfast("acquire", "ho", "--owner", "A", "--ttl", "5m");
         assertThat(held.code()).isZero();
         CommandLineRun passed = holdfast("handoff", "ho", "--owner", "A", "--to", "B", "--ttl", "5m", "-o", "json");
@@ -190,7 +190,7 @@ final class LockModelIT {
     }
 
     @Test
-    void it_is_told_why_one_waits_and_who_held_before() throws Exception {
+    void the_reason_for_a_wait_and_the_past_holders_are_shown() throws Exception {
         CommandLineRun held = holdfast("acquire", "hist", "--owner", "A", "--ttl", "5m", "-o", "json");
         String index = group("\"logIndex\":\"(\\d+)\"", held.out());
         Process waiting = CommandLineRun.start(
@@ -256,7 +256,7 @@ final class LockModelIT {
     }
 
     @Test
-    void a_session_that_would_wait_for_itself_is_told_round_which_circle_and_may_wait_all_the_same() throws Exception {
+    void a_deadlock_is_reported_with_its_cycle_and_the_session_can_choose_to_wait_anyway() throws Exception {
         String one = session("one");
         String two = session("two");
         assertThat(holdfast("acquire", "d/1", "--session", one).code()).isZero();
@@ -289,7 +289,7 @@ final class LockModelIT {
     }
 
     @Test
-    void without_a_command_one_leads_until_one_is_stopped() throws Exception {
+    void without_a_command_the_process_leads_until_it_is_stopped() throws Exception {
         Process leader = start("elect", "lead", "--value", "http://me:2", "--ttl", "5m");
         try {
             await().atMost(Duration.ofSeconds(30))

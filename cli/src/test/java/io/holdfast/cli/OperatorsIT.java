@@ -80,7 +80,7 @@ final class OperatorsIT {
     }
 
     @Test
-    void a_limit_is_set_for_all_at_once_and_shown_with_what_is_used() throws Exception {
+    void a_limit_is_set_for_the_whole_cluster_and_shown_with_its_current_use() throws Exception {
         // More than other tests leave behind in any namespace.
         assertThat(holdfast("lock-all", "tenant/1", "tenant/2", "tenant/3", "--ttl", "10m")
                         .code())
@@ -105,7 +105,7 @@ final class OperatorsIT {
     }
 
     @Test
-    void nobody_else_can_lead_a_cluster_of_one() throws Exception {
+    void leadership_cannot_be_transferred_in_a_cluster_of_one() throws Exception {
         assertThat(holdfast("cluster", "transfer-leader", "n1"))
                 .isEqualTo(new CommandLineRun(0, "n1 is the leader\n", ""));
         assertThat(holdfast("cluster", "transfer-leader"))
@@ -118,7 +118,7 @@ final class OperatorsIT {
     }
 
     @Test
-    void a_member_that_cannot_be_is_refused_by_field_value_and_limit() throws Exception {
+    void an_invalid_member_is_refused_with_field_value_and_limit() throws Exception {
         assertThat(holdfast("cluster", "add", "n 4", "--client", "h:1", "--raft", "h:2", "-o", "json")
                         .err())
                 .contains("\"error\":\"INVALID_ARGUMENT\"")
@@ -135,7 +135,7 @@ final class OperatorsIT {
     }
 
     @Test
-    void a_backup_that_is_none_is_refused_by_name() throws Exception {
+    void a_file_that_is_not_a_backup_is_refused_by_name() throws Exception {
         Path none = Files.writeString(folder.resolve("none.zip"), "no zip at all");
         Path missing = folder.resolve("missing.zip");
 
@@ -151,7 +151,7 @@ final class OperatorsIT {
     }
 
     @Test
-    void a_backup_that_is_sound_is_described() throws Exception {
+    void a_valid_backup_is_described() throws Exception {
         TestBackup backup = new TestBackup(Files.createDirectory(folder.resolve("snapshot")));
         Path file = Files.write(folder.resolve("sound.zip"), backup.bytes());
 
@@ -172,7 +172,7 @@ final class OperatorsIT {
         var unused = holdfast("acquire", "snapshot/1", "--ttl", "10m");
 
         assertThat(holdfast("snapshot").out()).matches("n1 took a snapshot at index \\d+, term \\d+ \\(.* KiB\\)\n");
-        // Leases tick: another state, unless it comes at once.
+        // Lease ticks change the state, unless the second snapshot follows at once.
         assertThat(holdfast("snapshot", "--node", "n1", "-o", "json").out())
                 .matches(
                         "\\{\"node\":\"n1\",\"term\":\"\\d+\",\"index\":\"\\d+\",\"taken\":(true|false),\"bytes\":\"\\d+\"}\n");

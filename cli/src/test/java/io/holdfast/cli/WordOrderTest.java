@@ -35,7 +35,7 @@ final class WordOrderTest {
     }
 
     @Test
-    void an_option_of_one_command_only_is_not_guessed_at() {
+    void an_option_of_a_single_command_is_not_moved() {
         assertThatExceptionOfType(CommandFailure.class)
                 .isThrownBy(() -> reorder("--owner", "run", "acquire", "y"))
                 .withMessageContaining("option --owner belongs after the command");

@@ -8,12 +8,12 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
-/** What is there to be copied, and what is not. */
+/** Checks the dependencies of the example programs that users copy. */
 class ArchitectureTest {
     private static final String STAGE = "io.holdfast.examples.stage..";
 
     @Test
-    void the_programs_know_the_client_and_the_guards_and_nothing_else_of_holdfast() {
+    void the_programs_use_only_the_client_and_the_guards_of_holdfast() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage(STAGE)

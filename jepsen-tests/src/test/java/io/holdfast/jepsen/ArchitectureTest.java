@@ -24,9 +24,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Who may know whom, over all modules.
+ * Checks the dependencies between the packages of all modules.
  *
- * <p>The harness itself is left out: it looks at every layer on purpose.
+ * <p>The harness itself is excluded: it uses every layer on purpose.
  */
 class ArchitectureTest {
     private static final String CORE = "io.holdfast.core..";
@@ -55,7 +55,7 @@ class ArchitectureTest {
             .importPackages("io.holdfast");
 
     @Test
-    void protobuf_never_passes_beyond_the_codecs_and_the_front_doors() {
+    void only_the_codecs_and_the_front_doors_use_protobuf() {
         check(noClasses()
                 .that()
                 .resideOutsideOfPackages(
@@ -88,7 +88,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void the_codec_knows_no_public_protocol() {
+    void the_codec_does_not_depend_on_a_public_protocol() {
         check(noClasses()
                 .that()
                 .resideInAPackage(CODEC)
@@ -99,7 +99,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void ratis_never_passes_beyond_the_state_machine_and_the_bootstrap() {
+    void only_the_state_machine_and_the_bootstrap_use_ratis() {
         check(noClasses()
                 .that()
                 .resideOutsideOfPackages(RATIS, "io.holdfast.server.ratis..", NODE, HARNESS)
@@ -110,7 +110,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void rocksdb_is_known_to_snapshots_alone() {
+    void only_snapshots_use_rocksdb() {
         check(noClasses()
                 .that()
                 .resideOutsideOfPackages(SNAPSHOT, HARNESS)
@@ -121,7 +121,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void grpc_is_known_to_its_door_the_bootstrap_and_the_client_alone() {
+    void only_the_grpc_door_the_bootstrap_and_the_client_use_grpc() {
         check(noClasses()
                 .that()
                 .resideOutsideOfPackages(
@@ -133,7 +133,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void data_walks_one_way() {
+    void layers_depend_on_each_other_in_one_direction_only() {
         check(classes()
                 .that()
                 .resideInAPackage(CORE)
@@ -168,7 +168,7 @@ class ArchitectureTest {
     void only_the_client_uses_its_internal_packages() {
         check(noClasses()
                 .that()
-                .resideOutsideOfPackages(CLIENT, "io.holdfast.jepsen.sim.client..") // simulated clients keep its rules
+                .resideOutsideOfPackages(CLIENT, "io.holdfast.jepsen.sim.client..") // simulated clients use its rules
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage(CLIENT_INTERNAL)
@@ -204,7 +204,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void a_storage_guard_knows_tokens_and_nothing_else() {
+    void a_storage_guard_depends_only_on_tokens() {
         check(noClasses()
                 .that()
                 .resideInAPackage(GUARD)
@@ -242,7 +242,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void packages_do_not_depend_on_each_other_in_a_circle() {
+    void packages_have_no_cyclic_dependencies() {
         SliceAssignment packages = new SliceAssignment() {
             @Override
             public SliceIdentifier getIdentifierOf(JavaClass type) {
@@ -267,7 +267,7 @@ class ArchitectureTest {
                 .filter(type -> !type.getPackageName().endsWith(".v1"));
     }
 
-    /** A rule about a package that has no classes yet holds. */
+    /** A rule passes if its package has no classes yet. */
     private static void check(ArchRule rule) {
         rule.allowEmptyShould(true).check(PRODUCT);
     }

@@ -3,7 +3,7 @@ package io.holdfast.jepsen;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Calls that block while the test goes on. The common pool of a machine with two cores has one thread. */
+/** Runs blocking calls while the test continues. On a machine with two cores, the common pool has only one thread. */
 final class Background {
     private Background() {}
 

@@ -20,7 +20,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A cluster is lost, and another one is made of its backup. */
+/** Restores a new cluster from the backup of a lost cluster. */
 @Tag("faults")
 class BackupIT {
     private static final int NODES = 3;
@@ -103,7 +103,7 @@ class BackupIT {
         assertThat(restored.field("digest")).isEqualTo(past.backup().field("digest"));
     }
 
-    /** Alone it has no majority, so it applies nothing: what it shows is what it was given. */
+    /** A single node has no majority and applies nothing, so it shows exactly the restored state. */
     private static void assertStartsFromBackup(NodeProcess node, Past past) {
         node.start();
         await().atMost(PATIENCE).until(() -> node.wire().statusWithDigest().isPresent());

@@ -22,14 +22,14 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever a client sends, the node says clearly what is wrong with it, and goes on. */
+/** A node answers each bad request with a clear error and continues to work. */
 @Tag("faults")
 @OnSharedCluster
 class BadInputIT {
     private static final long MEBIBYTE = 1024 * 1024;
 
     @Test
-    void each_bad_request_is_told_its_field_the_value_and_the_limit(RealCluster cluster) {
+    void the_error_for_each_bad_request_names_the_field_the_value_and_the_limit(RealCluster cluster) {
         SoftAssertions softly = new SoftAssertions();
         for (NodeProcess node : List.of(cluster.leader(), cluster.followers().getFirst())) {
             for (BadRequest bad : BadRequest.all()) {
@@ -47,7 +47,7 @@ class BadInputIT {
     }
 
     @Test
-    void what_is_not_held_is_answered_and_not_an_error(RealCluster cluster) {
+    void a_request_about_a_lock_that_is_not_held_gets_an_answer_and_no_error(RealCluster cluster) {
         var client = new WireClient(() -> cluster.leader().wire());
         WireGrant one = client.mustAcquire(client.request(Names.fresh("one"), Duration.ofSeconds(30), Duration.ZERO));
         WireGrant other =
@@ -69,7 +69,7 @@ class BadInputIT {
     }
 
     @Test
-    void a_storm_of_bad_requests_costs_no_memory(RealCluster cluster) {
+    void many_bad_requests_do_not_increase_memory_use(RealCluster cluster) {
         MemoryStorm.Result storm = MemoryStorm.on(cluster.leader(), 1_000 * Rounds.orElse(1));
         System.out.println(storm);
 

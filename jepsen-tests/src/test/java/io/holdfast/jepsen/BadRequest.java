@@ -35,7 +35,7 @@ import java.util.function.UnaryOperator;
  *
  * @param label what is wrong with it
  * @param reason the reason that must be answered
- * @param field the field that the answer must name; empty if none is to blame
+ * @param field the field that the answer must name; empty if no single field is wrong
  * @param call sends it; fails with a gRPC status
  */
 record BadRequest(String label, ErrorReason reason, String field, Consumer<WireConnection> call) {
@@ -225,7 +225,7 @@ record BadRequest(String label, ErrorReason reason, String field, Consumer<WireC
         return ByteString.copyFrom(bytes);
     }
 
-    /** The generated classes cannot say it, so the bytes are put together by hand. */
+    /** The generated classes cannot express this request, so its bytes are built manually. */
     private static void invalidUtf8(WireConnection wire) {
         byte[] message = valid().setName("XX").build().toByteArray();
         String text = new String(message, StandardCharsets.ISO_8859_1).replace("XX", "\u00c3(");

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The page of field cases names only tests that there are, and at least one, or a reason, for each case. */
+/** Checks that {@code cases.md} names only existing tests, and that each case has a test or a reason why it has none. */
 class CasesTest {
     @Test
     void every_test_that_the_page_names_exists() throws IOException {

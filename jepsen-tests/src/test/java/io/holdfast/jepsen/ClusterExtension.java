@@ -18,9 +18,9 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Gives each test three real nodes in good health.
+ * Gives each test three healthy real nodes.
  *
- * <p>There are two such clusters, shared by all tests of a run, since a start costs seconds, and since a cluster that has lived through much shows more than a fresh one. A class of tests has one for itself while it runs. Tests use lock names of their own. A test that fails gets the blame: its cluster is set aside, with folder and logs, and the next test starts another.
+ * <p>There are two such clusters, shared by all tests of a run, since a start costs seconds, and since a cluster that has survived many faults reveals more errors than a fresh one. A class of tests has one for itself while it runs. Tests use lock names of their own. If a test fails, its cluster is no longer used, its folder and logs are kept, and the next test starts another.
  */
 public final class ClusterExtension
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, ParameterResolver {
@@ -38,7 +38,7 @@ public final class ClusterExtension
 
     @Override
     public void beforeEach(ExtensionContext context) {
-        // Conditions are met at once, or after an election; a busy machine takes its time.
+        // Conditions are met at once or after an election, which can be slow on a busy machine.
         Awaitility.setDefaultTimeout(PATIENCE);
         Awaitility.setDefaultPollInterval(POLL);
         Awaitility.setDefaultPollDelay(Duration.ZERO);
@@ -70,7 +70,7 @@ public final class ClusterExtension
         return context.getStore(NAMESPACE).get(Borrowed.class, Borrowed.class).cluster();
     }
 
-    /** Those that no class has at the moment. JUnit closes it when the last test has run. */
+    /** The clusters that no test class uses at the moment. JUnit closes this pool after the last test. */
     private static final class Clusters implements AutoCloseable {
         private final BlockingQueue<Shared> free = new ArrayBlockingQueue<>(CLUSTERS);
 
@@ -94,7 +94,7 @@ public final class ClusterExtension
         }
     }
 
-    /** One that a class has for itself. JUnit closes it when the last test of the class has run. */
+    /** The cluster that one test class uses exclusively. JUnit closes it after the last test of the class. */
     private record Borrowed(Shared cluster, BlockingQueue<Shared> home) implements AutoCloseable {
         @Override
         public void close() {
@@ -102,7 +102,7 @@ public final class ClusterExtension
         }
     }
 
-    /** One cluster, and after it was set aside the next. One thread's at a time. */
+    /** Holds one cluster, and replaces it after a failed test. Only one thread uses it at a time. */
     private static final class Shared implements AutoCloseable {
         private final Path folder;
         private Optional<RealCluster> present = Optional.empty();

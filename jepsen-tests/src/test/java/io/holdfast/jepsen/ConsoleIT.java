@@ -55,7 +55,7 @@ import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
 
-/** The console in a browser without a window, on three real nodes. Each view leaves a screenshot in {@code target/console}. */
+/** The console in a headless browser, on three real nodes. Each view leaves a screenshot in {@code target/console}. */
 @Tag("faults")
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -220,7 +220,7 @@ final class ConsoleIT {
     private record View(String name, String address, String text) {}
 
     @Test
-    void the_questions_of_a_night_call_take_one_click() throws Exception {
+    void each_question_of_an_on_call_engineer_takes_one_click() throws Exception {
         open("n2", "#/", "The cluster is healthy."); // what is wrong?
         await().atMost(PATIENCE).until(() -> !links("reports/daily").isEmpty());
         links("reports/daily").getFirst().click();
@@ -251,7 +251,7 @@ final class ConsoleIT {
     }
 
     @Test
-    void the_page_says_that_its_node_is_lost_and_who_leads_then() throws Exception {
+    void the_page_reports_the_loss_of_its_node_and_shows_the_new_leader() throws Exception {
         NodeProcess leader = cluster.leader();
         open(leader.id(), lockPage("payments/visa"), "Held by worker-13");
         leader.kill();
@@ -305,7 +305,7 @@ final class ConsoleIT {
     }
 
     @Test
-    void names_stay_text() throws Exception {
+    void names_are_shown_as_plain_text() throws Exception {
         String html = "odd/<img src=x onerror=document.title='attacked'><b>bold</b>";
         String rightToLeft = "odd/\u05de\u05e0\u05e2\u05d5\u05dc/\u0645\u0641\u062a\u0627\u062d";
         String reversing = "odd/\u202egnp.exe"; // shows the rest of the line in reverse

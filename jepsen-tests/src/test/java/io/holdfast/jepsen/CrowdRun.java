@@ -15,18 +15,18 @@ import java.util.Locale;
  * Many watchers of one prefix at one node, while events come at a steady rate.
  *
  * @param watchers how many watch, the slow ones included
- * @param slow how many of them take nothing
+ * @param slow how many of them read nothing
  * @param perConnection how many share a connection
  * @param eventsPerSecond the rate
- * @param span for how long
+ * @param span duration of the run
  */
 record CrowdRun(int watchers, int slow, int perConnection, int eventsPerSecond, Duration span) {
     private static final Duration PATIENCE = Duration.ofMinutes(5);
 
     /**
-     * Runs it, and checks that each watcher that takes its messages is told each event once and in order.
+     * Runs the load, and checks that each watcher that reads its messages receives each event once and in order.
      *
-     * @return figures, a line each
+     * @return one figure per line
      */
     List<String> on(RealCluster cluster) throws InterruptedException {
         NodeProcess leader = cluster.leader();

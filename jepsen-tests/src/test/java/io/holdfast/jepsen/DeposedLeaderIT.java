@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The leader freezes, the others move on, and it is read from as fast as it answers from the moment it wakes: nothing that was overtaken may be shown, even in the milliseconds in which it does not know yet that it was deposed.
+ * Freezes the leader, lets the other nodes continue, and reads from the old leader as fast as possible when it resumes. It must never return outdated state, even in the milliseconds before it learns that it was deposed.
  *
  * <p>{@code -Dholdfast.rounds=200} repeats it as often as the project promises.
  */
@@ -35,11 +35,11 @@ class DeposedLeaderIT {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(2);
     private static final int READERS = 3;
 
-    /** So long after it woke a deposed leader knows (some ms, by trial). */
+    /** After this time, a resumed leader knows that it was deposed (measured: a few ms). */
     private static final Duration TIGHT = Duration.ofMillis(300);
 
     @Test
-    void a_leader_that_wakes_deposed_shows_nothing_that_was_overtaken(RealCluster cluster) throws Exception {
+    void a_deposed_leader_returns_no_outdated_state_when_it_resumes(RealCluster cluster) throws Exception {
         int answered = 0;
         int rounds = Rounds.orElse(3);
         for (int round = 0; round < rounds; round++) {
@@ -56,7 +56,7 @@ class DeposedLeaderIT {
         var client = new WireClient(() -> others.getFirst());
         String name = Names.fresh("overtaken");
         WireGrant overtaken = client.mustAcquire(client.request(name, TTL, Duration.ZERO));
-        // What was answered once is what a stale answer would be.
+        // A stale read would repeat this earlier answer.
         assertThat(tokens(get(old, name))).containsExactly(overtaken.token());
 
         old.pause();
@@ -75,7 +75,7 @@ class DeposedLeaderIT {
             }));
         }
         old.resume();
-        await().pollDelay(TIGHT).until(() -> true); // the span is the subject
+        await().pollDelay(TIGHT).until(() -> true); // this delay is part of the scenario
         isOver.set(true);
         for (CompletableFuture<Void> reader : readers) {
             reader.get();
@@ -96,7 +96,7 @@ class DeposedLeaderIT {
                         .containsExactly(token);
                 answers.incrementAndGet();
             } catch (StatusRuntimeException e) {
-                // No answer promises nothing.
+                // A failed read cannot be stale.
                 Thread.onSpinWait();
             }
         }

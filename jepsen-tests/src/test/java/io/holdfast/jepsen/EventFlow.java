@@ -33,9 +33,9 @@ final class EventFlow {
     }
 
     /**
-     * Makes events, and waits until all have been answered.
+     * Generates events, and waits until all requests are answered.
      *
-     * @return how many there were
+     * @return the number of events
      */
     int run(int eventsPerSecond, Duration span) throws InterruptedException {
         long began = System.nanoTime();

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The leader freezes for longer than leases live, and wakes up in a world that went on without it. */
+/** Freezes the leader for longer than the leases last, and resumes it after the cluster has continued without it. */
 @Tag("faults")
 @OnSharedCluster
 class FrozenLeaderIT {
@@ -55,7 +55,7 @@ class FrozenLeaderIT {
             WireGrant heir = client.mustAcquire(client.request(dying, PATIENCE.multipliedBy(2), PATIENCE));
             assertThat(Duration.ofNanos(heir.answeredNanos() - dead.sentNanos()))
                     .isGreaterThanOrEqualTo(TTL);
-            // All leases that the old leader knew must be over by its own count.
+            // By the clock of the old leader, all leases that it knew must have expired.
             await().until(() -> System.nanoTime() - frozenAt
                     > KEPT_TTL.multipliedBy(3).dividedBy(2).toNanos());
             assertThat(keeper.loss()).isEmpty();
@@ -63,7 +63,7 @@ class FrozenLeaderIT {
             old.resume();
 
             assertThat(queuedAtTheFrozen.get().hasGranted())
-                    .as("granted by a leader of the past")
+                    .as("granted by a deposed leader")
                     .isFalse();
             await().until(() -> caughtUp(cluster, old));
             assertThat(heldAt(old, kept)).hasValue(keeper.token());
@@ -76,7 +76,7 @@ class FrozenLeaderIT {
         }
     }
 
-    /** {@return what the node answers; empty if it answers with an error, which promises nothing} */
+    /** {@return the answer of the node; empty if it returns an error} */
     private static AcquireResponse sendTo(NodeProcess node, AcquireRequest request) {
         try {
             return node.wire().locks(PATIENCE).acquire(request);

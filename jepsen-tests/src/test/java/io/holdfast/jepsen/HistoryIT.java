@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Clients fight for locks while nodes die and freeze; then what they saw is checked. */
+/** Clients compete for locks while nodes are killed and frozen. Then the recorded history is checked. */
 @Tag("faults")
 @OnSharedCluster
 @Order(1) // it takes longest
@@ -30,7 +30,7 @@ class HistoryIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Test
-    void what_clients_see_obeys_all_rules_while_leaders_die_and_freeze(RealCluster cluster) throws IOException {
+    void the_client_history_follows_all_rules_while_leaders_die_and_freeze(RealCluster cluster) throws IOException {
         RunHistory history;
         try (HoldfastClient library = Scenarios.library(cluster);
                 ClientLoadRun load = MixedLoad.start(MixedLoad.plan(CLIENTS), cluster, library)) {

@@ -11,17 +11,17 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What a cluster costs that has nothing to do.
+ * The processor use of an idle cluster.
  *
- * @param percentOfOneCore processor time of each node over the time that was looked at; the leader is marked
+ * @param percentOfOneCore processor time of each node during the measurement; the leader is marked
  */
 record IdleCost(Map<String, Double> percentOfOneCore) {
-    /** Looks for that long. */
+    /** Measures for the given time. */
     static IdleCost of(RealCluster cluster, Duration span) {
         String leader = cluster.leader().id();
         Map<String, Duration> before = new TreeMap<>();
         cluster.nodes().forEach(node -> before.put(node.id(), NodeUsage.cpuTime(node)));
-        // The silence is the subject.
+        // The test measures this idle time.
         await().pollDelay(span).atMost(span.plusSeconds(10)).until(() -> true);
         Map<String, Double> percent = new TreeMap<>();
         for (NodeProcess node : cluster.nodes()) {

@@ -23,11 +23,11 @@ class LeaderKillIT {
     /** Long enough for an election on a busy machine, with renewals at a third of it. */
     private static final Duration TTL = Duration.ofSeconds(8);
 
-    /** For how long a new leader leaves all leases alone ({@code failover.grace}), and a little more. */
+    /** The time in which a new leader expires no lease ({@code failover.grace}), plus a margin. */
     private static final Duration GRACE = Duration.ofSeconds(2);
 
     @Test
-    void a_lock_survives_the_death_of_the_leader_and_passes_on_after_its_release(RealCluster cluster) throws Exception {
+    void a_lock_survives_the_death_of_the_leader_and_goes_to_the_waiter_after_its_release(RealCluster cluster) throws Exception {
         String name = Names.fresh("survives");
         var client = new WireClient(() -> cluster.leader().wire());
         try (HoldfastClient library = Scenarios.library(cluster);
@@ -39,7 +39,7 @@ class LeaderKillIT {
             cluster.leader().kill();
             await().until(() -> cluster.presentLeader().isPresent());
             long back = System.nanoTime();
-            // After that, only renewals can have kept it, and only asks the waiter's place.
+            // After this time, only renewals can have kept the lock, and only retries the place of the waiter.
             await().until(() -> System.nanoTime() - back > TTL.plus(GRACE).toNanos());
 
             Lock lock = client.look(name).orElseThrow();
@@ -59,7 +59,7 @@ class LeaderKillIT {
     void service_is_back_soon_after_the_leader_was_killed(RealCluster cluster) {
         Figures gaps = Scenarios.failover(cluster, Rounds.orElse(2));
         System.out.println(gaps);
-        // A bound that holds on a machine with much else to do; the figure is what counts (Measure).
+        // This limit is generous enough for a busy machine. Measure reports the exact figure.
         assertThat(Duration.ofNanos(gaps.max())).isLessThan(Duration.ofSeconds(30));
     }
 

@@ -27,7 +27,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Not a test: what many leases cost the one client that holds them, while leaders die. {@code build-tools/measure-leases} runs it. */
+/** Not a test: measures the resources that one client needs for many leases while leaders die. {@code build-tools/measure-leases} runs it. */
 class LeaseFigures {
     private static final int LEASES = Integer.getInteger("holdfast.leases", 20_000);
     private static final int MINUTES = Integer.getInteger("holdfast.minutes", 3);
@@ -74,7 +74,7 @@ class LeaseFigures {
         return held;
     }
 
-    /** One minute, with a leader killed at its half. All that this process does besides holding is to wait. */
+    /** Measures for one minute and kills the leader halfway. This process only holds the leases and waits. */
     private String minute(RealCluster cluster, int number) {
         renewed.reset();
         messages.reset();

@@ -26,15 +26,14 @@ import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Many commands at a time, all of which must succeed. What finds no majority is sent again as it is, as clients do. For one thread. */
+/** Sends many commands concurrently, all of which must succeed. Like a client, it retries a command unchanged if there is no majority. Not thread safe. */
 final class LeaseFlood {
     private static final int IN_FLIGHT = 256;
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Duration PAUSE = Duration.ofMillis(50);
 
-    // Issued anew for each so many commands, since a request must not be older than the store's memory of finished
-    // ones.
+    // Recreated after a fixed number of commands, because a request must not be older than the store's request history.
     private static final int COMMANDS_PER_TAG = 10_000;
 
     private final WireConnection wire;
@@ -46,7 +45,7 @@ final class LeaseFlood {
         this.wire = wire;
     }
 
-    /** Acquires that many locks for owners of their own. */
+    /** Acquires the given number of locks, each for a separate owner. */
     void acquire(int count, Duration ttl, IntFunction<String> name) throws InterruptedException {
         for (int i = 0; i < count; i++) {
             AcquireRequest request = AcquireRequest.newBuilder()
@@ -100,7 +99,7 @@ final class LeaseFlood {
         }
     }
 
-    /** A command on its way. */
+    /** A command that has no answer yet. */
     private final class Slot<T> implements FutureCallback<T> {
         private final Supplier<ListenableFuture<T>> call;
         private final Predicate<T> isGood;

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The links of the manual lead somewhere, and its references contain every command, metric and error. */
+/** Checks that the links of the manual are valid, and that its references contain every command, metric and error. */
 class ManualTest {
     private static final Pattern CODE_BLOCK = Pattern.compile("^ *```.*?^ *```$", Pattern.DOTALL | Pattern.MULTILINE);
     private static final Pattern LINK = Pattern.compile("\\]\\((?!https?://)([^)#\\s]*)(?:#([^)\\s]+))?\\)");
@@ -37,17 +37,17 @@ class ManualTest {
     }
 
     @Test
-    void every_command_stands_in_its_reference() {
+    void every_command_is_listed_in_its_reference() {
         assertThat(missing("docs/command-line.md", COMMAND, sourcesOf("cli"))).isEmpty();
     }
 
     @Test
-    void every_metric_stands_in_its_reference() {
+    void every_metric_is_listed_in_its_reference() {
         assertThat(missing("docs/metrics.md", METRIC, sourcesOf("lock-server"))).isEmpty();
     }
 
     @Test
-    void every_error_stands_in_its_reference() throws IOException {
+    void every_error_is_listed_in_its_reference() throws IOException {
         String api =
                 Files.readString(NamedTests.ROOT.resolve("lock-protocol/src/main/proto/holdfast/v1/holdfast.proto"));
         String errors = api.substring(api.indexOf("enum ErrorReason"), api.indexOf("message Owner"));
@@ -62,7 +62,7 @@ class ManualTest {
                         .values());
     }
 
-    /** The names in a source that a page does not show in code style, be it with more words after them. */
+    /** Returns the names in a source that a page does not show in code style, alone or followed by more words. */
     private static Set<String> missing(String page, Pattern name, String source) {
         String text = Objects.requireNonNull(Manual.pages().get(page));
         Set<String> names = name.matcher(source)

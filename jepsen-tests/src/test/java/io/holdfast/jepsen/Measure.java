@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Not a test: takes the figures that the tests only bound. {@code build-tools/measure} runs it and shows the table. */
+/** Not a test: measures the figures for which the tests only check limits. {@code build-tools/measure} runs it and shows the table. */
 @OnSharedCluster
 class Measure {
     private final List<Object> table = new ArrayList<>();
@@ -31,7 +31,7 @@ class Measure {
     }
 
     private void note(Object figure) {
-        // At once too: the whole takes minutes.
+        // Also print it now, because the whole run takes minutes.
         System.out.println(figure);
         table.add(figure);
     }

@@ -20,16 +20,16 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Members come and go while clients are at work. */
+/** Adds and removes members while clients use the cluster. */
 @Tag("faults")
 class MembershipIT {
     private static final int CLIENTS = 8;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    /** A bound that holds on a machine with much else to do; the figure is what counts. */
+    /** This limit is generous enough for a busy machine. The measured figure is more exact. */
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(15);
 
-    /** What a process ends with that stopped for a reason that is in its log. */
+    /** The exit code of a process that stopped and logged the reason. */
     private static final int FAILED = 70;
 
     private final Path folder = Path.of("target", "clusters", "membership-" + System.currentTimeMillis())

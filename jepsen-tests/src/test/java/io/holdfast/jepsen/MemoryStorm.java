@@ -5,18 +5,18 @@ import io.holdfast.jepsen.process.NodeProcess;
 import java.util.List;
 import java.util.Locale;
 
-/** Sends bad requests, many, and looks at what they leave in the heap of the node. */
+/** Sends many bad requests, and measures how much they add to the heap of the node. */
 final class MemoryStorm {
     private MemoryStorm() {}
 
     /**
-     * What was seen.
+     * The measured values.
      *
      * @param requests how many bad requests were sent after warming up
      * @param heapBefore live heap of the node before them
-     * @param heapAfter and after them
+     * @param heapAfter live heap after them
      * @param residentBefore resident memory of the process before them
-     * @param residentAfter and after them
+     * @param residentAfter resident memory after them
      */
     record Result(int requests, long heapBefore, long heapAfter, long residentBefore, long residentAfter) {
         long grownBytes() {

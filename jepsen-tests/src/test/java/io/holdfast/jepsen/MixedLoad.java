@@ -18,11 +18,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** A load of everything that locks do, for tests. */
+/** A test load that uses all lock operations. */
 final class MixedLoad {
     private MixedLoad() {}
 
-    /** {@return a plan whose clients fight for four locks under short leases; prints its seed} */
+    /** {@return a plan whose clients compete for four locks under short leases; prints its seed} */
     static LoadPlan plan(int clients) {
         long seed = Long.getLong("holdfast.seed", System.nanoTime());
         System.out.println("load: -Dholdfast.seed=" + seed);
@@ -31,7 +31,7 @@ final class MixedLoad {
         return new LoadPlan(seed, clients, locks, List.of(RecordedMode.EXCLUSIVE), Duration.ofSeconds(1));
     }
 
-    /** Half of the clients use the library, half speak the protocol by hand. */
+    /** Half of the clients use the library, half use the protocol directly. */
     static ClientLoadRun start(LoadPlan plan, RealCluster cluster, HoldfastClient library) {
         List<WireConnection> nodes = Scenarios.wires(cluster);
         List<LockCaller> callers = IntStream.range(0, plan.clients())
@@ -49,7 +49,7 @@ final class MixedLoad {
                         .toList());
     }
 
-    /** {@return what the clients saw, when at least so many locks were granted} */
+    /** {@return the history of the clients, after at least the given number of grants} */
     static RunHistory untilGranted(RealCluster cluster, int clients, int grants) {
         try (HoldfastClient library = Scenarios.library(cluster);
                 ClientLoadRun load = start(plan(clients), cluster, library)) {

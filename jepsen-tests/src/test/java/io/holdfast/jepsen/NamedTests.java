@@ -18,12 +18,12 @@ final class NamedTests {
 
     private NamedTests() {}
 
-    /** {@return all that a page names} */
+    /** {@return all tests that a page names} */
     static Stream<MatchResult> in(String page) {
         return TEST.matcher(page).results();
     }
 
-    /** {@return those that it names and that there are not} */
+    /** {@return the tests that a page names but that do not exist} */
     static Stream<String> missingIn(String page) {
         Map<String, String> tests = tests();
         return in(page).filter(named -> !exists(named, tests.getOrDefault(named.group(1), "")))

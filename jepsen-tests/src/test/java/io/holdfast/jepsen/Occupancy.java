@@ -4,14 +4,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** How many of some intervals there are at each moment. Thread safe. */
+/** Counts how many intervals overlap at each moment. Thread safe. */
 final class Occupancy {
     private record Step(long atNanos, int by) {}
 
     // Guarded by itself.
     private final List<Step> steps = new ArrayList<>();
 
-    /** Adds an interval; one that is empty counts for nothing. */
+    /** Adds an interval. An empty interval is ignored. */
     void add(long fromNanos, long toNanos) {
         if (toNanos - fromNanos > 0) {
             synchronized (steps) {

@@ -8,7 +8,7 @@ class OccupancyTest {
     private final Occupancy occupancy = new Occupancy();
 
     @Test
-    void it_finds_the_moment_with_the_most() {
+    void the_greatest_number_of_overlapping_intervals_is_found() {
         occupancy.add(0, 10);
         occupancy.add(10, 20); // only touches
         assertThat(occupancy.most()).isEqualTo(1);

@@ -33,7 +33,7 @@ class OnceIT {
     }
 
     @Test
-    void an_acquire_that_comes_again_while_it_is_held_gets_the_same_grant() {
+    void a_duplicate_acquire_gets_the_same_grant_while_the_lock_is_held() {
         AcquireRequest acquire = client.request(name, TTL, Duration.ZERO);
         WireGrant first = client.mustAcquire(acquire);
         assertThat(client.mustAcquire(acquire).token()).isEqualTo(first.token());
@@ -41,7 +41,7 @@ class OnceIT {
     }
 
     @Test
-    void an_acquire_that_comes_again_after_the_release_takes_nothing() {
+    void a_duplicate_acquire_after_the_release_does_not_get_the_lock() {
         AcquireRequest acquire = client.request(name, TTL, Duration.ZERO);
         WireGrant grant = client.mustAcquire(acquire);
         client.send(client.releaseOf(grant));
@@ -54,7 +54,7 @@ class OnceIT {
     }
 
     @Test
-    void a_waiting_acquire_that_comes_again_after_it_was_given_up_does_not_queue() {
+    void a_duplicate_of_a_cancelled_waiting_acquire_does_not_enter_the_queue() {
         WireGrant holder = client.mustAcquire(client.request(name, TTL, Duration.ZERO));
         AcquireRequest waiting = client.request(name, TTL, Duration.ofMillis(100));
         assertThat(client.acquire(waiting)).isEmpty();
@@ -66,12 +66,12 @@ class OnceIT {
     }
 
     @Test
-    void what_an_owner_sent_before_never_touches_the_next_holder() {
+    void old_requests_of_an_owner_never_affect_the_next_holder() {
         nothingOldTouchesTheNextHold(client.request(name, TTL, Duration.ZERO));
     }
 
     @Test
-    void what_an_owner_sent_before_never_touches_its_own_next_hold() {
+    void old_requests_of_an_owner_never_affect_its_own_next_hold() {
         AcquireRequest next = client.request(name, TTL, Duration.ZERO);
         nothingOldTouchesTheNextHold(next.toBuilder()
                 .setOwner(Owner.newBuilder().setId("one-owner-twice"))
@@ -90,7 +90,7 @@ class OnceIT {
 
         assertThat(client.send(acquire).getEnded().getHow()).isEqualTo(How.RELEASED);
         assertThat(client.send(release).getReleased().getToken())
-                .as("the answer of the first time")
+                .as("the same answer as the first time")
                 .isEqualTo(grant.token());
         assertThat(cluster.leader()).isNotSameAs(old);
         assertThat(held().getToken()).isEqualTo(next.token());

@@ -21,13 +21,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The procedures of {@code docs/maintenance.md} and {@code docs/troubleshooting.md}, typed as they stand there. */
+/** The procedures of {@code docs/maintenance.md} and {@code docs/troubleshooting.md}, typed exactly as documented. */
 @Tag("faults")
 class OperatorProceduresIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Duration LASTING = Duration.ofMinutes(30);
 
-    /** What a node shows that waits to be added, and the rest of the command. */
+    /** The message of a node that waits to be added, and the rest of the command. */
     private static final String ADD = "it waits to be added by holdfast cluster add ";
 
     private final JavaCommand java = ClassArchive.quickJava();
@@ -87,11 +87,11 @@ class OperatorProceduresIT {
     }
 
     @Test
-    void a_leader_is_relieved_before_its_host_is_worked_on() {
+    void leadership_is_transferred_before_maintenance_of_the_host() {
         NodeProcess leader = cluster.leader();
         NodeProcess next = cluster.followers().getFirst();
 
-        // Who has just come back may be a moment behind: then the command says so, and is typed again.
+        // A restarted node may lag for a moment. Then the command reports that, and the operator repeats it.
         Shell.Ended handedOver = await().atMost(PATIENCE)
                 .until(() -> type("cluster", "transfer-leader", next.id()), it -> it.code() == 0);
 
@@ -107,7 +107,7 @@ class OperatorProceduresIT {
         assertStillHeld();
     }
 
-    /** Changes one byte in the middle of what is written of the log. */
+    /** Changes one byte in the middle of the written part of the log. */
     private static Path damage(Path data) throws IOException {
         Path log;
         try (Stream<Path> files = Files.walk(data)) {
@@ -116,7 +116,7 @@ class OperatorProceduresIT {
                     .orElseThrow();
         }
         byte[] bytes = Files.readAllBytes(log);
-        // The file is longer than what is written of it; the first entries are long since behind.
+        // The file is longer than its written part. The first entries were written long ago.
         bytes[64] ^= 1;
         Files.write(log, bytes);
         return log;

@@ -21,7 +21,7 @@ class OperatorsGuideTest {
     private static final Pattern LITERAL = Pattern.compile("\"((?:[^\"\\\\]|\\\\.)*)\"");
 
     @Test
-    void every_warning_and_error_of_a_node_stands_in_the_manual() throws IOException {
+    void every_warning_and_error_of_a_node_is_listed_in_the_manual() throws IOException {
         String guide = Files.readString(NamedTests.ROOT.resolve("docs/troubleshooting.md"));
         Set<String> missing = new TreeSet<>();
         NODE.forEach(module -> NamedTests.sources(

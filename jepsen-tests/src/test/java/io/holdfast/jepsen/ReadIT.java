@@ -15,13 +15,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What reads see, on real nodes. */
+/** Tests the consistency of reads on real nodes. */
 @OnSharedCluster
 class ReadIT {
     private static final Duration TTL = Duration.ofSeconds(30);
 
     @Test
-    void any_node_shows_what_was_answered_before(RealCluster cluster) {
+    void a_read_on_any_node_shows_all_changes_that_were_acknowledged_before(RealCluster cluster) {
         var client = new WireClient(() -> cluster.leader().wire());
         List<NodeProcess> nodes = cluster.nodes();
         String name = Names.fresh("read");
@@ -38,7 +38,7 @@ class ReadIT {
     }
 
     @Test
-    void reads_at_the_same_time_share_entries(RealCluster cluster) {
+    void concurrent_reads_share_log_entries(RealCluster cluster) {
         NodeProcess leader = cluster.leader();
         get(leader, "x", false);
         long before = leader.status().orElseThrow().getAppliedIndex();
@@ -52,9 +52,9 @@ class ReadIT {
     }
 
     @Test
-    void a_stale_read_says_how_old_it_may_be(RealCluster cluster) {
+    void a_stale_read_reports_its_maximum_age(RealCluster cluster) {
         NodeProcess follower = cluster.followers().getFirst();
-        // A follower of an idle leader hears from it every few hundred ms.
+        // A follower of an idle leader receives a heartbeat every few hundred ms.
         await().until(() -> isYoungerThan(get(follower, "x", true), 1_000));
         assertThat(get(cluster.leader(), "x", true).getHeader().hasAgeMs()).isTrue();
 

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The nodes agree, and say nothing when there is nothing to say. */
+/** Checks that all nodes have the same state, and that an idle cluster writes nothing. */
 @Tag("faults")
 @OnSharedCluster
 class ReplicaIT {

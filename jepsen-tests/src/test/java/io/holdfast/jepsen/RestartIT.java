@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever dies, what was acknowledged is there when it comes back. */
+/** Checks that acknowledged changes survive the restart of any nodes. */
 @Tag("faults")
 @OnSharedCluster
 @Order(1) // it takes longest
@@ -52,7 +52,7 @@ class RestartIT {
         assertThat(Duration.ofNanos(next.answeredNanos() - dying.sentNanos()))
                 .as("the lease without a renewal ran out, and not before its time")
                 .isGreaterThanOrEqualTo(SHORT);
-        assertThat(next.token()).as("tokens go on growing").isGreaterThan(dying.token());
+        assertThat(next.token()).as("tokens continue to grow").isGreaterThan(dying.token());
         lasting.forEach(grant ->
                 assertThat(client.send(client.releaseOf(grant)).hasReleased()).isTrue());
         client.send(client.releaseOf(next));

@@ -1,10 +1,10 @@
 package io.holdfast.jepsen;
 
-/** How often a test repeats what may go wrong by chance. */
+/** How often a test repeats a scenario that can fail by chance. */
 final class Rounds {
     private Rounds() {}
 
-    /** {@return the system property {@code holdfast.rounds}, or what the ordinary build can afford} */
+    /** {@return the system property {@code holdfast.rounds}, or a small default for the ordinary build} */
     static int orElse(int few) {
         return Integer.getInteger("holdfast.rounds", few);
     }

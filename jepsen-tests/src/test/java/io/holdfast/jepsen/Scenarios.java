@@ -18,13 +18,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** What is done once, quickly, by a test and often by {@link Measure}. */
+/** Scenarios that a test runs once and that {@link Measure} runs many times. */
 final class Scenarios {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private Scenarios() {}
 
-    /** {@return what a waiter under that TTL has, to whom the lock is released after that wait} */
+    /** {@return the grant of a waiter with the given TTL, if the lock is released after the given wait} */
     static WireGrant longWait(RealCluster cluster, Duration ttl, Duration wait) throws Exception {
         WireConnection leader = cluster.leader().wire();
         var client = new WireClient(() -> leader);
@@ -32,7 +32,7 @@ final class Scenarios {
         WireGrant holder = client.mustAcquire(client.request(name, wait.multipliedBy(2), Duration.ZERO));
         AcquireRequest request = client.request(name, ttl, wait.multipliedBy(2));
         CompletableFuture<WireGrant> waiter = Background.run(() -> client.mustAcquire(request));
-        // The wait is the subject.
+        // This wait is part of the scenario.
         await().pollDelay(wait)
                 .atMost(wait.plusSeconds(10))
                 .until(() -> client.look(name).orElseThrow().getWaiterCount() == 1);
@@ -42,7 +42,7 @@ final class Scenarios {
         return grant;
     }
 
-    /** {@return how long after a dead holder's TTL, counted from its sending, a waiter had the lock} */
+    /** {@return how long after the TTL of a dead holder, counted from its request, a waiter got the lock} */
     static Figures expiryLag(RealCluster cluster, Duration ttl, int tries) throws Exception {
         List<Long> lags = new ArrayList<>();
         for (int i = 0; i < tries; i++) {
@@ -50,7 +50,7 @@ final class Scenarios {
             var client = new WireClient(() -> leader);
             String name = Names.fresh("expiry");
             AcquireRequest next = client.request(name, ttl.multipliedBy(5), ttl.multipliedBy(5));
-            // To the store a holder that never calls again is a dead one.
+            // For the store, a holder that never calls again is dead.
             WireGrant dead = client.mustAcquire(client.request(name, ttl, Duration.ZERO));
             WireGrant waiter = client.mustAcquire(next);
             lags.add(waiter.answeredNanos() - dead.sentNanos() - ttl.toNanos());
@@ -88,7 +88,7 @@ final class Scenarios {
                 long frozen = System.nanoTime();
                 leader.pause();
                 gaps.add(probe.serviceAfter(frozen, PATIENCE) - frozen);
-                // That it stays frozen is the subject.
+                // The frozen time is part of the scenario.
                 await().pollDelay(span).atMost(span.plusSeconds(10)).until(() -> true);
                 cluster.heal();
                 keeper.loss().ifPresent(loss -> {
@@ -104,7 +104,7 @@ final class Scenarios {
         return impatientLibrary(cluster, Duration.ofSeconds(10));
     }
 
-    /** {@return the same, that looks for a leader for that long} */
+    /** {@return a client of the library that searches for a leader for the given time} */
     static HoldfastClient impatientLibrary(RealCluster cluster, Duration timeout) {
         return HoldfastClient.builder()
                 .endpoints(cluster.nodes().stream()

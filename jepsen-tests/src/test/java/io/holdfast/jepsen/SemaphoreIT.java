@@ -25,7 +25,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A semaphore under many clients, some of which die, on real nodes. {@code -Dholdfast.semaphore.seconds=600} goes on for longer. */
+/** A semaphore under many clients, some of which die, on real nodes. {@code -Dholdfast.semaphore.seconds=600} makes the test run longer. */
 @Tag("faults")
 @OnSharedCluster
 class SemaphoreIT {
@@ -35,7 +35,7 @@ class SemaphoreIT {
     private static final Duration SLACK = Duration.ofSeconds(1);
     private static final int SECONDS = Integer.getInteger("holdfast.semaphore.seconds", 8);
 
-    /** What clients may believe in: at most as many as there are permits. */
+    /** The intervals in which clients assume that they hold a permit. No more of them may overlap than there are permits. */
     private final Occupancy believed = new Occupancy();
 
     private final AtomicInteger grants = new AtomicInteger();
@@ -66,10 +66,10 @@ class SemaphoreIT {
                 + " s, " + deaths + " deaths (seed " + seed + "): clients believed in at most " + believed.most()
                 + "; in " + seen.looks() + " looks at most " + seen.most() + " out, none longer than "
                 + seen.longest().toMillis() + " ms");
-        assertThat(believed.most()).as("permits that clients believe in").isLessThanOrEqualTo(PERMITS);
+        assertThat(believed.most()).as("permits that clients assume they hold").isLessThanOrEqualTo(PERMITS);
         assertThat(seen.most()).as("permits out").isEqualTo(PERMITS);
         assertThat(seen.longest())
-                .as("how long a permit was out, though nobody renews")
+                .as("how long a permit was held without renewals")
                 .isLessThan(TTL.plus(SLACK));
         assertThat(deaths.get()).isPositive();
         await().untilAsserted(() ->
@@ -77,15 +77,15 @@ class SemaphoreIT {
     }
 
     /**
-     * What the store showed.
+     * The states that the store reported.
      *
-     * @param most most permits out at a time
+     * @param most the greatest number of permits held at the same time
      * @param longest the longest time for which one hold was seen
-     * @param looks how often it was looked at
+     * @param looks the number of queries
      */
     private record Seen(int most, Duration longest, int looks) {}
 
-    /** Looks at the semaphore all the time: a permit that is neither out nor given to who waits for it is lost. */
+    /** Queries the semaphore continuously. A permit is lost if it is neither held nor granted to a waiter. */
     private static Seen watch(WireClient client, String name, long end) {
         Map<Long, Long> firstSeen = new HashMap<>();
         int most = 0;
@@ -101,18 +101,18 @@ class SemaphoreIT {
             }
             int out = lock.get().getHoldersCount();
             if (lock.get().getWaiterCount() > 0) {
-                assertThat(out).as("permits out while somebody waits for one").isEqualTo(PERMITS);
+                assertThat(out).as("permits held while a client waits for one").isEqualTo(PERMITS);
             }
             most = Math.max(most, out);
             for (Hold hold : lock.get().getHoldersList()) {
-                // The hold certainly existed from the first answer that showed it until this question.
+                // The hold certainly existed from the first answer that showed it until this query.
                 longest = Math.max(longest, asked - firstSeen.computeIfAbsent(hold.getToken(), token -> now));
             }
         }
         return new Seen(most, Duration.ofNanos(longest), looks);
     }
 
-    /** Takes permits and gives them back; now and then dies, and somebody else takes its place. */
+    /** Acquires and releases permits. Sometimes the client dies, and a new client replaces it. */
     private Boolean live(WireClient client, String name, SplittableRandom random, long end) {
         while (System.nanoTime() - end < 0) {
             AcquireRequest request = client.request(name, TTL, Duration.ofMinutes(5)).toBuilder()
@@ -144,7 +144,7 @@ class SemaphoreIT {
         return true;
     }
 
-    /** Asks once, and is not heard of again: it may get a permit that nobody uses. */
+    /** Sends one request and then stops, so it may get a permit that nobody uses. */
     private void dieWaiting(WireClient client, AcquireRequest request) {
         deaths.incrementAndGet();
         var unused = client.send(request.toBuilder().setBlockMs(1).build());

@@ -58,7 +58,7 @@ class SnapshotCrashIT {
     private static final int CLIENTS = 8;
     private static final int KEPT = 500;
 
-    /** How long a node lingers at most in each step of writing, moving and deleting files. */
+    /** How long a node pauses at most in each step of writing, moving and deleting files. */
     private static final Duration PAUSE = Duration.ofMillis(30);
 
     private static final String FILLER = "x".repeat(200);
@@ -81,7 +81,7 @@ class SnapshotCrashIT {
     }
 
     @Test
-    void whenever_a_node_dies_it_comes_back_with_the_right_state_and_every_grant() throws Exception {
+    void a_node_that_is_killed_at_any_moment_restarts_with_the_right_state_and_every_grant() throws Exception {
         long seed = Long.getLong("holdfast.seed", System.nanoTime());
         System.out.println("kills: -Dholdfast.seed=" + seed);
         var random = new Random(seed);
@@ -124,7 +124,7 @@ class SnapshotCrashIT {
     }
 
     @Test
-    void a_transfer_that_is_cut_off_twice_and_by_another_leader_is_begun_again() throws Exception {
+    void a_snapshot_transfer_restarts_after_two_interruptions_and_a_leader_change() throws Exception {
         try (RealCluster cluster = start()) {
             var before = new LeaseFlood(cluster.leader().wire());
             before.acquire(100, LONG, i -> "before/" + i);
@@ -170,7 +170,7 @@ class SnapshotCrashIT {
         return RealCluster.start(folder, 3, Pauses.in(ClassArchive.quickJava(), agents, PAUSE), SETTINGS);
     }
 
-    /** A pause in a step that has another name by now would show nothing. */
+    /** If a step was renamed, its pause would have no effect. */
     private static void assertAllStepsHadPauses(RealCluster cluster) throws IOException {
         StringBuilder logs = new StringBuilder();
         for (NodeProcess node : cluster.nodes()) {
@@ -219,7 +219,7 @@ class SnapshotCrashIT {
                         .isEqualTo(grant.token()));
     }
 
-    /** One of the clients: keeps some locks, and gives the oldest back. Returns how many it was granted. */
+    /** Runs one client, which holds some locks and releases the oldest. Returns its number of grants. */
     private int holdAndRelease(List<WireConnection> wires, AtomicBoolean isOver) {
         AtomicInteger turn = new AtomicInteger();
         var client = new WireClient(() -> wires.get(Math.floorMod(turn.getAndIncrement(), wires.size())));

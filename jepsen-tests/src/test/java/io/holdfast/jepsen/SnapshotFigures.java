@@ -19,14 +19,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Not a test: what snapshots cost, on real nodes. {@code build-tools/measure-snapshots} runs it. */
+/** Not a test: measures the cost of snapshots on real nodes. {@code build-tools/measure-snapshots} runs it. */
 class SnapshotFigures {
     private static final int LEASES = Integer.getInteger("holdfast.leases", 1_000_000);
     private static final int COMMANDS = Integer.getInteger("holdfast.commands", 2_000_000);
     private static final int NAMES = 1_000;
     private static final Duration DAY = Duration.ofHours(23);
 
-    /** None comes by itself before there are that many changes. */
+    /** No automatic snapshot starts before this number of changes. */
     private static final String SELDOM = "snapshot:\n  log-bytes: 1GiB\n  changes: 1000000\n";
 
     private static final Pattern TAKEN = Pattern.compile(
@@ -54,7 +54,7 @@ class SnapshotFigures {
                     Locale.ROOT,
                     "live heap per lease: %.0f bytes",
                     (NodeUsage.liveHeapBytes(leader) - heapBefore) / (double) LEASES));
-            // One was due by itself meanwhile: settings allow no more changes than that.
+            // An automatic snapshot was due meanwhile, because the settings allow no more changes than that.
             say(String.format(Locale.ROOT, "largest snapshot: %s", largestTaken(leader)));
             for (int round = 0; round < 5; round++) {
                 String prefix = "more/" + round + "/";

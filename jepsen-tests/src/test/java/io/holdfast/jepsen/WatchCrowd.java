@@ -29,17 +29,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Very many watchers of one prefix at one node, some of which take nothing.
+ * Very many watchers of one prefix at one node, some of which read nothing.
  *
- * <p>Each checks that what it is told grows from place to place. A message that was read once is known again by its bytes: reading it for each of ten thousand would cost more than the node does.
+ * <p>Each watcher checks that the positions of its events increase. A message is parsed once and then recognized by its bytes: parsing it for each of ten thousand watchers would cost more than the work of the node.
  */
 final class WatchCrowd implements AutoCloseable {
-    /** What a connection takes in ahead of its watchers: gRPC's usual, or little, so that who takes nothing is found out soon. */
+    /** How much a connection buffers for its watchers: the default of gRPC, or little, so that a slow watcher is detected soon. */
     private static final int WINDOW = 1 << 20;
 
     private static final int SMALL_WINDOW = 65_535;
 
-    /** So many messages are known again; most watchers are told the same within a moment. */
+    /** The number of cached messages. Most watchers receive the same message at almost the same time. */
     private static final int MOST_KNOWN = 512;
 
     private final List<ManagedChannel> channels = new ArrayList<>();
@@ -48,7 +48,7 @@ final class WatchCrowd implements AutoCloseable {
     private final AtomicInteger begun = new AtomicInteger();
     private final AtomicInteger messages = new AtomicInteger();
 
-    /** The bytes of a message, to be found by. */
+    /** The bytes of a message, as a cache key. */
     private static final class Message {
         private final byte[] bytes;
         private final int hash;
@@ -69,7 +69,7 @@ final class WatchCrowd implements AutoCloseable {
         }
     }
 
-    /** What is in a message: how many events, whether they stand in order, and the first and last place. */
+    /** The summary of a message: the number of events, whether they are in order, and the first and last position. */
     private record Digest(
             int count, boolean isInOrder, long firstIndex, int firstNumber, long lastIndex, int lastNumber) {
         static Digest of(byte[] bytes) {
@@ -106,10 +106,10 @@ final class WatchCrowd implements AutoCloseable {
     }
 
     /**
-     * Lets watchers in, and waits until all have begun.
+     * Starts watchers, and waits until all have begun.
      *
      * @param perConnection how many share a connection
-     * @param slow how many of them take nothing after the first message
+     * @param slow how many of them read nothing after the first message
      */
     WatchCrowd(String endpoint, int watchers, int perConnection, String prefix, int slow) {
         WatchRequest request = WatchRequest.newBuilder().setPrefix(prefix).build();
@@ -173,7 +173,7 @@ final class WatchCrowd implements AutoCloseable {
             call.halfClose();
         }
 
-        /** Takes what it did not take so far. */
+        /** Reads the messages that this watcher has not read yet. */
         void takeAll() {
             call.request(Integer.MAX_VALUE);
         }
@@ -228,12 +228,12 @@ final class WatchCrowd implements AutoCloseable {
             return heardAtNanos;
         }
 
-        /** {@return what came in the wrong order, or twice; empty if nothing did} */
+        /** {@return the events that arrived out of order or twice; empty if there are none} */
         String trouble() {
             return trouble;
         }
 
-        /** {@return how the watch ended; empty if it goes on} */
+        /** {@return how the watch ended; empty if it is still running} */
         String end() {
             return end;
         }

@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Not a test: what ten thousand watchers cost, on real nodes. {@code build-tools/measure-watch} runs it. */
+/** Not a test: measures the cost of ten thousand watchers on real nodes. {@code build-tools/measure-watch} runs it. */
 class WatchFigures {
     private static final int WATCHERS = Integer.getInteger("holdfast.watchers", 10_000);
     private static final String RATES = System.getProperty("holdfast.rates", "100,300,1000");

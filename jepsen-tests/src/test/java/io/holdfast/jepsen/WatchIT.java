@@ -37,7 +37,7 @@ class WatchIT {
     private static final Duration TTL = Duration.ofSeconds(30);
     private static final int WATCHERS = 6;
 
-    /** Remembers what it is told. */
+    /** Records the events that it receives. */
     private static final class Ear implements WatchListener {
         final List<LockEvent> heard = new CopyOnWriteArrayList<>();
         final List<HoldfastException> ends = new CopyOnWriteArrayList<>();
@@ -63,7 +63,7 @@ class WatchIT {
     }
 
     @Test
-    void when_leaders_die_nothing_is_missed_told_twice_or_out_of_order(RealCluster cluster) throws Exception {
+    void no_event_is_missed_repeated_or_reordered_when_leaders_die(RealCluster cluster) throws Exception {
         String prefix = Names.fresh("watched") + "/";
         var client = new WireClient(() -> cluster.leader().wire());
         List<Ear> ears = new ArrayList<>();
@@ -114,7 +114,7 @@ class WatchIT {
     }
 
     @Test
-    void a_node_that_freezes_is_left_for_another(RealCluster cluster) throws Exception {
+    void a_watch_moves_to_another_node_when_its_node_freezes(RealCluster cluster) throws Exception {
         String name = Names.fresh("frozen");
         var client = new WireClient(() -> cluster.leader().wire());
         NodeProcess frozen = cluster.followers().getFirst();

@@ -30,7 +30,7 @@ class WipedDiskIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Test
-    void a_wiped_follower_comes_back_by_itself_under_load_with_the_same_digest(RealCluster cluster) throws IOException {
+    void a_wiped_follower_rejoins_automatically_under_load_with_the_same_digest(RealCluster cluster) throws IOException {
         NodeProcess wiped = cluster.followers().getFirst();
         try (HoldfastClient library = Scenarios.library(cluster);
                 ClientLoadRun load = MixedLoad.start(MixedLoad.plan(CLIENTS), cluster, library)) {
@@ -56,7 +56,7 @@ class WipedDiskIT {
             named = "holdfast.rounds",
             matches = "\\d+",
             disabledReason = "SnapshotCrashIT has a short one")
-    void it_comes_back_though_it_is_killed_twice_and_the_leader_changes_half_way(@TempDir Path folder)
+    void a_wiped_node_rejoins_although_it_is_killed_twice_and_the_leader_changes_meanwhile(@TempDir Path folder)
             throws Exception {
         try (RealCluster cluster = RealCluster.start(
                         folder.resolve("cluster"), 3, ClassArchive.quickJava(), SnapshotCrashIT.SETTINGS);
@@ -80,7 +80,7 @@ class WipedDiskIT {
         }
     }
 
-    /** The one that could lead may be a moment behind. */
+    /** The node that could become leader may lag for a moment. */
     private static boolean isHandedOver(HoldfastClient library) throws InterruptedException {
         try {
             var unused = library.admin().transferLeadership(Optional.empty());
@@ -90,7 +90,7 @@ class WipedDiskIT {
         }
     }
 
-    /** With more than a file of the log holds, so that it is a snapshot that is sent. */
+    /** Writes more than one log file can contain, so that the leader must send a snapshot. */
     private static void fill(RealCluster cluster) throws Exception {
         var random = new Random(7);
         var flood = new LeaseFlood(cluster.leader().wire());

@@ -125,7 +125,7 @@ class HeldLockOrdersTest {
             var unused = Thread.interrupted();
 
             assertThat(losses.get())
-                    .as("%s: times that the loss was told", order)
+                    .as("%s: times that the loss was reported", order)
                     .isLessThanOrEqualTo(1);
             assertThat(releases.get()).as("%s: releases", order).isLessThanOrEqualTo(1);
             assertThat(renewalsAfterTheEnd)

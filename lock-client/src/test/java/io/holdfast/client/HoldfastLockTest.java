@@ -66,7 +66,7 @@ class HoldfastLockTest extends LockContract {
     }
 
     @Test
-    void consuldotnet_4_a_lost_lock_says_so_when_it_is_unlocked_and_can_be_locked_anew() {
+    void consuldotnet_4_a_lost_lock_reports_the_loss_when_it_is_unlocked_and_can_be_locked_again() {
         HoldfastLock lock = lock();
         lock.lock();
         long lost = lock.token();

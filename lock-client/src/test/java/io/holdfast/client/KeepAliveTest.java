@@ -96,7 +96,7 @@ class KeepAliveTest {
     }
 
     @Test
-    void iceberg_2034_an_exception_from_any_call_out_does_not_stop_the_renewing() {
+    void iceberg_2034_an_exception_from_a_listener_or_the_transport_does_not_stop_renewals() {
         LeaseListener throwing = new LeaseListener() {
             @Override
             public void renewed(Grant renewed) {
@@ -167,7 +167,7 @@ class KeepAliveTest {
     }
 
     @Test
-    void redisson_5115_a_holder_that_reports_no_progress_loses_its_lease_and_hears_why() {
+    void redisson_5115_a_holder_that_reports_no_progress_loses_its_lease_and_learns_why() {
         KeepAlive keepAlive = KeepAlive.start(
                 watchdog(this::noteAndRenew),
                 grant,

@@ -81,7 +81,7 @@ class LockAcquirerTest {
     }
 
     @Test
-    void a_waiting_client_gives_up_its_place_after_its_patience() throws InterruptedException {
+    void a_waiting_client_gives_up_its_place_after_its_wait_time() throws InterruptedException {
         cluster.onAcquire = request -> {
             clock.passMillis(request.getBlockMs());
             return cluster.waiting(request);

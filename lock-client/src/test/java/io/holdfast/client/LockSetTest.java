@@ -62,7 +62,7 @@ class LockSetTest {
     }
 
     @Test
-    void after_its_patience_a_client_gives_up_all_places() throws InterruptedException {
+    void after_its_wait_time_a_client_gives_up_all_places() throws InterruptedException {
         cluster.onAcquireAll = request -> {
             clock.passMillis(request.getBlockMs());
             return waiting();

@@ -13,7 +13,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/** Many writers at once, each token given to one of them, in an order that is nearly but not quite that of the tokens: as late holders have it. */
+/** Runs many writers concurrently, each with its own token. They write almost in token order, so some are late. */
 final class Crowd {
     private static final int DISORDER = 12;
 

@@ -43,7 +43,7 @@ class FencedObjectTest {
     }
 
     @Test
-    void a_grant_writes_several_times_and_may_come_back_to_a_content() throws IOException {
+    void a_holder_writes_several_times_and_may_restore_an_earlier_content() throws IOException {
         for (String status : List.of("RUNNING 200", "PAUSED 200", "RUNNING 200", "RUNNING 200", "DONE 200")) {
             write(200, status).orElseThrow();
         }
@@ -141,7 +141,7 @@ class FencedObjectTest {
             @Override
             public boolean replace(String key, Optional<Version> before, long token, byte[] content)
                     throws IOException {
-                boolean isDone = store.replace(key, before, token, content); // nobody hears of it
+                boolean isDone = store.replace(key, before, token, content); // the reply is lost
                 return store.replace(key, before, token, content) && isDone;
             }
         };

@@ -34,7 +34,7 @@ class FencedResourceTest {
     }
 
     @Test
-    void who_has_looked_under_a_newer_token_is_not_overtaken_by_an_older_one() {
+    void a_read_with_a_newer_token_blocks_writes_with_an_older_one() {
         FencedResource<Integer> stock = new FencedResource<>("stock/7", 1);
         assertThat(stock.read(200)).isEqualTo(1);
         assertThat(stock.write(100, it -> it - 1).isAccepted()).isFalse();
@@ -43,7 +43,7 @@ class FencedResourceTest {
     }
 
     @Test
-    void a_change_that_throws_has_not_been() {
+    void a_change_that_throws_has_no_effect() {
         FencedResource<Integer> stock = new FencedResource<>("stock/7", 1);
         assertThatExceptionOfType(IllegalStateException.class)
                 .isThrownBy(() -> stock.write(200, it -> {
@@ -75,7 +75,7 @@ class FencedResourceTest {
     }
 
     @Test
-    void what_was_never_set_is_no_token() {
+    void an_unset_value_is_not_a_token() {
         FencedResource<String> resource = new FencedResource<>("r", "");
         assertThatExceptionOfType(IllegalArgumentException.class)
                 .isThrownBy(() -> resource.write(0, it -> "x").orElseThrow());

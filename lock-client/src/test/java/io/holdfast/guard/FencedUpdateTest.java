@@ -71,7 +71,7 @@ class FencedUpdateTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_stale_token_is_told_from_a_row_that_is_not_there(Database database) throws SQLException {
+    void a_stale_token_is_distinguished_from_a_missing_row(Database database) throws SQLException {
         try (Connection connection = filled(database)) {
             assertThat(RESERVE.execute(connection, 200, "ann", 7)).isEqualTo(new WriteResult.Accepted());
             assertThat(RESERVE.execute(connection, 100, "bob", 7))
@@ -97,7 +97,7 @@ class FencedUpdateTest {
 
     @ParameterizedTest
     @EnumSource
-    void who_has_claimed_under_a_newer_token_is_not_overtaken_by_an_older_one(Database database) throws SQLException {
+    void a_claim_with_a_newer_token_blocks_writes_with_an_older_one(Database database) throws SQLException {
         try (Connection connection = filled(database)) {
             assertThat(RESERVE.claim(connection, 200, 7).isAccepted()).isTrue();
             assertThat(row(connection)).isEqualTo("null 200 FREE");
@@ -110,7 +110,7 @@ class FencedUpdateTest {
 
     @ParameterizedTest
     @EnumSource
-    void of_many_writers_at_once_the_newest_token_stays(Database database) throws Exception {
+    void with_many_concurrent_writers_the_newest_token_stays(Database database) throws Exception {
         int tokens = 300;
         try (Connection connection = filled(database)) {
             List<Long> accepted = Crowd.write(16, tokens, () -> writer(database));
@@ -136,7 +136,7 @@ class FencedUpdateTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_mistake_in_the_description_is_told(Database database) throws SQLException {
+    void a_mistake_in_the_description_is_reported(Database database) throws SQLException {
         try (Connection connection = filled(database)) {
             connection.setAutoCommit(false);
             FencedUpdate all = FencedUpdate.of("ticket_reservations").where("ticket_id > ?");

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A real service behind the filter, and a real client before it. */
+/** Tests the filter with a real service and a real client. */
 class FencingFilterTest {
     private final HttpClient client = HttpClient.newHttpClient();
     private final ExecutorService threads = Executors.newFixedThreadPool(8);
@@ -101,7 +101,7 @@ class FencingFilterTest {
     }
 
     @Test
-    void a_request_whose_token_got_lost_is_not_taken_for_accepted() throws Exception {
+    void a_request_whose_token_was_lost_is_not_treated_as_accepted() throws Exception {
         HttpResponse<String> response = send("PUT", "/orders/a");
         assertThatExceptionOfType(IllegalStateException.class)
                 .isThrownBy(() -> WriteResult.of(response).orElseThrow())
@@ -109,7 +109,7 @@ class FencingFilterTest {
     }
 
     @Test
-    void who_only_reads_needs_no_token_and_who_writes_does() throws Exception {
+    void reads_need_no_token_but_writes_do() throws Exception {
         assertThat(send("GET", "/orders/a").statusCode()).isEqualTo(200);
         for (String method : List.of("PUT", "POST", "PATCH", "DELETE")) {
             assertThat(send(method, "/orders/a").statusCode()).isEqualTo(428);
@@ -118,7 +118,7 @@ class FencingFilterTest {
     }
 
     @Test
-    void who_has_looked_under_a_newer_token_is_not_overtaken_by_an_older_one() throws Exception {
+    void a_read_with_a_newer_token_blocks_writes_with_an_older_one() throws Exception {
         assertThat(send("GET", "/orders/a", FencingFilter.HEADER, "200").statusCode())
                 .isEqualTo(200);
         assertThat(put("/orders/a", 100)).isEqualTo(412);
@@ -129,7 +129,7 @@ class FencingFilterTest {
     }
 
     @Test
-    void what_is_no_token_is_refused() throws Exception {
+    void an_invalid_token_is_refused() throws Exception {
         for (String token : List.of("0", "-1", "7x", "", "9223372036854775808", "99999999999999999999999")) {
             assertThat(send("PUT", "/orders/a", FencingFilter.HEADER, token).statusCode())
                     .as(token)
@@ -142,7 +142,7 @@ class FencingFilterTest {
     }
 
     @Test
-    void requests_at_once_have_their_effect_in_the_order_of_their_tokens() throws Exception {
+    void concurrent_requests_take_effect_in_the_order_of_their_tokens() throws Exception {
         List<Long> accepted = Crowd.write(8, 300, () -> new Crowd.Writer() {
             @Override
             public boolean write(long token) throws Exception {

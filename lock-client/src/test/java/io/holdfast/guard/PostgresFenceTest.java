@@ -105,7 +105,7 @@ class PostgresFenceTest {
     }
 
     @Test
-    void who_goes_on_after_a_refusal_cannot_write() throws SQLException {
+    void a_transaction_that_continues_after_a_refusal_cannot_write() throws SQLException {
         sell(transaction(), 200);
         Connection late = transaction();
         assertThat(PostgresFence.present(late, "stock/7", 100).isAccepted()).isFalse();
@@ -209,7 +209,7 @@ class PostgresFenceTest {
     }
 
     @Test
-    void what_is_rolled_back_has_not_been_seen() throws SQLException {
+    void a_token_of_a_rolled_back_transaction_is_not_recorded() throws SQLException {
         Connection connection = transaction();
         PostgresFence.present(connection, "stock/7", 9).orElseThrow();
         connection.rollback();
@@ -217,7 +217,7 @@ class PostgresFenceTest {
     }
 
     @Test
-    void a_newer_holder_waits_for_an_older_one_that_was_first_and_goes_after_it() throws Exception {
+    void a_newer_holder_waits_for_the_open_transaction_of_an_older_one() throws Exception {
         Connection older = transaction();
         PostgresFence.present(older, "stock/7", 100).orElseThrow();
         run(older, "UPDATE stock SET amount = 10, writer = 100 WHERE item = 7");
@@ -248,7 +248,7 @@ class PostgresFenceTest {
     }
 
     @Test
-    void who_is_late_is_refused_at_once_and_keeps_nobody_waiting() throws SQLException {
+    void a_stale_writer_is_refused_at_once_and_blocks_nobody() throws SQLException {
         sell(transaction(), 100);
         Connection late = transaction();
         assertThat(PostgresFence.present(late, "stock/7", 50).isAccepted()).isFalse();
@@ -258,7 +258,7 @@ class PostgresFenceTest {
     }
 
     @Test
-    void forty_writers_at_once_are_committed_in_the_order_of_their_tokens() throws Exception {
+    void forty_concurrent_writers_are_committed_in_the_order_of_their_tokens() throws Exception {
         int tokens = 2_000;
         List<Long> accepted = Crowd.write(40, tokens, () -> {
             Connection connection = POSTGRES.connect();
@@ -300,7 +300,7 @@ class PostgresFenceTest {
     }
 
     @Test
-    void installing_again_keeps_what_was_seen_and_removing_opens_the_table() throws SQLException {
+    void reinstalling_keeps_the_recorded_tokens_and_removing_unprotects_the_table() throws SQLException {
         sell(transaction(), 200);
         try (Connection connection = POSTGRES.connect()) {
             PostgresFence.install(connection, STOCK);
@@ -322,7 +322,7 @@ class PostgresFenceTest {
     }
 
     @Test
-    void names_that_would_be_more_than_names_are_refused() {
+    void names_that_could_inject_sql_are_refused() {
         assertThatExceptionOfType(IllegalArgumentException.class)
                 .isThrownBy(() -> new GuardedTable("stock; DROP TABLE stock", "item", ""));
         assertThatExceptionOfType(IllegalArgumentException.class)

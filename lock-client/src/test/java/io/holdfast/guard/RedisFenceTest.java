@@ -48,7 +48,7 @@ class RedisFenceTest {
     }
 
     @Test
-    void tokens_of_64_bits_are_told_apart_to_the_last() throws IOException {
+    void tokens_are_compared_with_all_64_bits() throws IOException {
         try (TestRedis.Connection connection = redis.orElseThrow().connect()) {
             RedisFence many = RedisFence.SET;
             many.execute(connection, "big", Long.MAX_VALUE - 1, "a").orElseThrow();
@@ -93,7 +93,7 @@ class RedisFenceTest {
 
     /** Earlier versions kept the token of {@code {user7}.stock} under {@code fencing:{{user7}.stock}}. */
     @Test
-    void tokens_of_earlier_versions_count_and_they_see_ours() throws IOException {
+    void tokens_are_compatible_with_earlier_versions_in_both_directions() throws IOException {
         try (TestRedis.Connection connection = redis.orElseThrow().connect()) {
             String former = "fencing:{{user7}.stock}";
             connection.eval("return redis.call('SET', KEYS[1], ARGV[1])", List.of(former), List.of("1000"));

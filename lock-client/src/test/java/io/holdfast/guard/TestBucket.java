@@ -34,7 +34,7 @@ final class TestBucket implements AutoCloseable {
     /** Runs before a request is handled; gets its method. */
     volatile Consumer<String> beforeRequest = method -> {};
 
-    /** What stands before each ETag: {@code W/} makes them weak. */
+    /** The prefix of each ETag: {@code W/} makes them weak. */
     volatile String etagPrefix = "";
 
     /** Whether writes are refused although their conditions are met. */

@@ -11,14 +11,14 @@ import java.util.Objects;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** A real PostgreSQL, started once for all test classes; each has a database of its own. Root's tests run it in a user namespace, for PostgreSQL refuses to be root. */
+/** A real PostgreSQL, started once for all test classes; each has a database of its own. If the tests run as root, it runs in a user namespace, because PostgreSQL refuses to run as root. */
 public final class TestPostgres implements BeforeAllCallback {
     private String url = "";
 
     private record Running(EmbeddedPostgres server) implements AutoCloseable {
         static Running start() {
             try {
-                // Tests write much and lose nothing when the machine fails.
+                // Tests write a lot and do not need durability.
                 return new Running(EmbeddedPostgres.builder()
                         .setServerConfig("fsync", "off")
                         .setServerConfig("max_connections", "60")

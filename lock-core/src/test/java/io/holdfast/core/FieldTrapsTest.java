@@ -201,7 +201,7 @@ class FieldTrapsTest {
 
     /** The sequence numbers of ZooKeeper and the transition counts of Kubernetes have 32 bits. */
     @Test
-    void kazoo_730_tokens_and_indexes_go_on_beyond_32_bits() {
+    void kazoo_730_tokens_and_indexes_continue_beyond_32_bits() {
         store.tries("k", "A", TTL);
         for (long index : new long[] {1L << 15, 1L << 31, 1L << 32, 1L << 46}) {
             StoreImage later = store.table.takeChanges().store().at(index);

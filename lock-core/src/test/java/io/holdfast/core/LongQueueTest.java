@@ -112,7 +112,7 @@ class LongQueueTest {
     }
 
     @Test
-    void timing_out_and_expiring_in_the_middle_look_at_no_other() {
+    void a_timeout_or_an_expiry_in_the_middle_of_a_queue_reads_no_other_waiter() {
         move(SECOND);
         leases.expireDue();
         assertThat(state.takeEvents())

@@ -184,7 +184,7 @@ class RevokeTest {
     }
 
     @Test
-    void it_needs_feature_level_2() {
+    void a_revocation_needs_feature_level_2() {
         var old = new TestStore();
         var a = old.tries("k", "A", TTL);
         assertThat(old.run(old.revoking("k", a.token(), ZERO))).isEqualTo(new Outcome.FeatureLevelTooLow(2, 1));

@@ -13,7 +13,7 @@ import io.holdfast.v1.RequestTag;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/** Speaks the public API to one node, whoever leads: a client would go to the leader. */
+/** Uses the public API of one fixed node, even if it is not the leader. A real client would switch to the leader. */
 final class ByHand {
     private ByHand() {}
 

@@ -42,7 +42,7 @@ class ClientCasesTest {
     }
 
     @Test
-    void curator_206_a_holder_that_is_cut_off_stops_believing_before_the_lock_can_pass_on()
+    void curator_206_a_disconnected_holder_treats_its_lock_as_lost_before_another_client_can_get_it()
             throws InterruptedException {
         HeldLock held = hold(worker);
         holdfast.cutOff(worker);
@@ -58,7 +58,7 @@ class ClientCasesTest {
     }
 
     @Test
-    void dynamodb_lock_client_6_that_the_store_cannot_be_reached_and_that_the_lock_is_lost_are_told_apart()
+    void dynamodb_lock_client_6_an_unreachable_store_and_a_lost_lock_are_reported_differently()
             throws InterruptedException {
         HeldLock held = hold(worker);
         holdfast.cutOff(worker);
@@ -93,7 +93,7 @@ class ClientCasesTest {
     }
 
     @Test
-    void consuldotnet_4_and_spring_1888_a_lock_that_ran_out_while_held_is_left_and_taken_anew_by_the_same_object()
+    void consuldotnet_4_and_spring_1888_a_lock_that_expired_while_held_can_be_unlocked_and_locked_again()
             throws InterruptedException {
         HoldfastLock lock = worker.lock(NAME);
         assertThat(lock.tryLock()).isTrue();
@@ -109,11 +109,11 @@ class ClientCasesTest {
     }
 
     @Test
-    void curator_1193_a_release_that_was_lost_on_the_way_is_made_good_by_the_lease_and_frees_nobody_else()
+    void curator_1193_after_a_lost_release_the_lease_frees_the_lock_and_no_other_hold_ends()
             throws InterruptedException {
         HeldLock held = hold(worker);
         holdfast.cutOff(worker);
-        held.close(); // the work is done: that nobody answers is no error of it
+        held.close(); // the work is done, so a missing answer is not an error
         holdfast.reconnect(worker);
 
         assertThat(other.lock(NAME).tryLock(12, TimeUnit.SECONDS)).isTrue();
@@ -142,7 +142,7 @@ class ClientCasesTest {
     }
 
     @Test
-    void jetcd_315_a_client_may_be_closed_by_whoever_hears_of_a_loss() throws InterruptedException {
+    void jetcd_315_a_loss_listener_can_close_the_client() throws InterruptedException {
         HoldfastClient client = holdfast.newClient();
         AtomicBoolean isClosed = new AtomicBoolean();
         var unused = client.locks().hold(LockRequest.of(NAME), RenewalTerms.PLAIN, (grant, reason) -> {
@@ -156,7 +156,7 @@ class ClientCasesTest {
     }
 
     @Test
-    void kubernetes_139504_closing_the_client_does_not_free_the_lock_under_the_work_that_goes_on()
+    void kubernetes_139504_closing_the_client_does_not_free_the_lock_while_the_work_continues()
             throws InterruptedException {
         HoldfastClient client = holdfast.newClient();
         HeldLock held = client.locks().hold(LockRequest.of(NAME));
@@ -202,7 +202,7 @@ class ClientCasesTest {
     }
 
     @Test
-    void curator_608_while_the_network_comes_and_goes_one_leader_at_most_believes_that_it_leads()
+    void curator_608_on_an_unstable_network_at_most_one_client_considers_itself_the_leader()
             throws InterruptedException {
         List<HoldfastClient> candidates = new ArrayList<>(List.of(worker, other));
         List<HeldLock> terms = new ArrayList<>();
@@ -229,7 +229,7 @@ class ClientCasesTest {
     }
 
     @Test
-    void kubernetes_23731_a_leader_that_is_deposed_hears_it_before_the_next_one_leads() throws InterruptedException {
+    void kubernetes_23731_a_deposed_leader_is_notified_before_the_next_one_leads() throws InterruptedException {
         List<String> order = new ArrayList<>();
         var unused = worker.locks()
                 .hold(LockRequest.of("leader").withValue("first"), RenewalTerms.PLAIN, new LeaseListener() {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Whoever is cut off in the middle of an acquire, at whatever moment, leaves neither holder nor waiter on a real node. */
+/** A client whose acquire is aborted at any moment leaves no holder and no waiter on a real node. */
 @Tag("faults")
 @ExtendWith(RealHoldfastExtension.class)
 class GhostIT {
@@ -29,7 +29,7 @@ class GhostIT {
     private static final int THREADS = 16;
     private static final int CLOSED_AFTER = 50;
 
-    /** Long: whatever is left shows. */
+    /** Long, so that a leaked hold or waiter stays visible. */
     private static final Duration TTL = Duration.ofMinutes(10);
 
     private final AtomicInteger grants = new AtomicInteger();
@@ -39,7 +39,7 @@ class GhostIT {
 
     @Test
     @Timeout(600)
-    void nothing_is_left_of_those_who_were_interrupted_ran_out_of_patience_or_were_closed(RealHoldfast holdfast)
+    void nothing_remains_of_acquires_that_were_interrupted_timed_out_or_closed(RealHoldfast holdfast)
             throws InterruptedException {
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < THREADS; i++) {
@@ -60,7 +60,7 @@ class GhostIT {
         assertThat(closings).hasPositiveValue();
         assertThat(grants.get() + interrupts.get() + refusals.get() + closings.get())
                 .isGreaterThanOrEqualTo(TIMES / THREADS * THREADS);
-        // What was under way when its thread ended is settled within moments, not with its TTL.
+        // A request that was open when its thread ended is cleaned up promptly, not after its TTL.
         await().atMost(Duration.ofSeconds(20))
                 .untilAsserted(() ->
                         assertThat(holdfast.client().list("ghost/", false)).isEmpty());
@@ -76,7 +76,7 @@ class GhostIT {
         client.close();
     }
 
-    /** How an acquire is cut off. */
+    /** How an acquire is aborted. */
     private interface Cut {
         void of(Thread thread);
     }
@@ -93,7 +93,7 @@ class GhostIT {
                 failure.set(e);
             }
         });
-        // From at once to 67 ms, as often short as long.
+        // From 0 to 67 ms; short and long delays are equally likely.
         LockSupport.parkNanos(random.nextInt(1 << (1 + random.nextInt(26))));
         cut.of(thread);
         if (random.nextBoolean()) {
@@ -120,7 +120,7 @@ class GhostIT {
         }
     }
 
-    /** By a client that nobody closes: what one holds when its own is closed stays held. */
+    /** Uses a client that is never closed, because closing a client does not release its locks. */
     private static void giveBack(HoldfastClient keeper, Grant grant) {
         boolean isReleased = false;
         while (!isReleased) {
@@ -128,7 +128,7 @@ class GhostIT {
                 var unused = keeper.release(grant.name(), grant.owner(), OptionalLong.of(grant.token()));
                 isReleased = true;
             } catch (InterruptedException e) {
-                // The second interrupt came late: again.
+                // The second interrupt came late, so retry.
             }
         }
     }

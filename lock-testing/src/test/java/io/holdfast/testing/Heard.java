@@ -5,7 +5,7 @@ import io.holdfast.client.LeaseListener;
 import java.time.Duration;
 import java.util.List;
 
-/** Notes what the holder of a lock hears of it, but for renewals. */
+/** Records the notifications that the holder of a lock receives, except renewals. */
 record Heard(List<String> notes) implements LeaseListener {
     @Override
     public void atRisk(Grant grant, Duration remaining) {

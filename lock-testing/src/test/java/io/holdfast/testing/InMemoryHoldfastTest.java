@@ -41,7 +41,7 @@ class InMemoryHoldfastTest {
     }
 
     @Test
-    void a_lock_is_renewed_for_days_in_no_time() throws InterruptedException {
+    void a_lock_is_renewed_for_days_of_virtual_time() throws InterruptedException {
         try (HeldLock held = hold(worker)) {
             holdfast.clock().advance(ofDays(1));
 
@@ -72,7 +72,7 @@ class InMemoryHoldfastTest {
     }
 
     @Test
-    void a_holder_that_is_cut_off_hears_that_it_is_at_risk_and_then_lost_before_anybody_else_gets_the_lock()
+    void a_disconnected_holder_is_notified_of_the_risk_and_then_the_loss_before_another_client_gets_the_lock()
             throws InterruptedException {
         HeldLock held = hold(worker);
         holdfast.cutOff(worker);
@@ -87,7 +87,7 @@ class InMemoryHoldfastTest {
     }
 
     @Test
-    void a_short_cut_costs_nothing() throws InterruptedException {
+    void a_short_disconnection_does_no_harm() throws InterruptedException {
         HeldLock held = hold(worker);
         for (int i = 0; i < 20; i++) {
             holdfast.clock().advance(ofMillis(7_777));
@@ -149,7 +149,7 @@ class InMemoryHoldfastTest {
     }
 
     @Test
-    void a_hold_has_an_end_if_it_is_to_and_tells_so_without_a_listener() throws InterruptedException {
+    void a_hold_ends_at_its_time_limit_and_reports_that_without_a_listener() throws InterruptedException {
         HeldLock held = worker.locks().hold(LockRequest.of(NAME), RenewalTerms.PLAIN.withMaxHold(ofSeconds(60)));
 
         holdfast.clock().advance(ofSeconds(72));
@@ -159,7 +159,7 @@ class InMemoryHoldfastTest {
     }
 
     @Test
-    void sessions_live_in_the_same_time() throws InterruptedException {
+    void sessions_use_the_same_virtual_time() throws InterruptedException {
         SessionInfo session = worker.sessions().open(ofSeconds(10), "worker");
         SessionKeepAlive alive = worker.sessions().keepAlive(session, (id, reason) -> told.add("lost"));
         holdfast.clock().advance(ofMinutes(10));

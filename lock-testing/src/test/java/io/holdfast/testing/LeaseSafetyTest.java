@@ -11,30 +11,30 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** However clocks, networks and processes misbehave, no two clients believe in one lock at a time. */
+/** No two clients assume that they hold a lock at the same time, regardless of faults of clocks, networks and processes. */
 class LeaseSafetyTest {
     private static final int SEED = Integer.getInteger("holdfast.seed", 1);
 
-    /** Each loss is a line otherwise, and there are hundreds of thousands. */
+    /** Otherwise each loss logs a line, and there are hundreds of thousands. */
     @BeforeAll
     static void silence() {
-        // While another test is the first to log, there is a substitute.
+        // While another test initializes logging, the logger is a substitute.
         await().until(() -> LoggerFactory.getILoggerFactory() instanceof LoggerContext);
         ((Logger) LoggerFactory.getLogger("io.holdfast.client")).setLevel(Level.ERROR);
     }
 
     @Test
-    void no_two_clients_believe_in_a_lock_at_a_time() {
+    void no_two_clients_assume_that_they_hold_a_lock_at_the_same_time() {
         run(1_000);
     }
 
     @Test
     @Tag("faults")
-    void nor_in_many_more_schedules() {
+    void no_two_clients_assume_that_they_hold_a_lock_in_many_more_schedules() {
         run(Integer.getInteger("holdfast.schedules", 3_000));
     }
 
-    /** Each seed is a schedule that can be had again: {@code -Dholdfast.seed=N -Dholdfast.schedules=1}. */
+    /** Each seed is a schedule that can be reproduced: {@code -Dholdfast.seed=N -Dholdfast.schedules=1}. */
     private static void run(int schedules) {
         long grants = 0;
         long losses = 0;
@@ -48,7 +48,7 @@ class LeaseSafetyTest {
                 }
             }
         }
-        // Or the schedules would show nothing.
+        // Otherwise the schedules would prove nothing.
         assertThat(grants).isGreaterThan(schedules);
         assertThat(losses).isGreaterThan(schedules / 10);
     }

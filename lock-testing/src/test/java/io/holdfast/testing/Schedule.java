@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/** Three clients that want one lock, while clocks run at other rates, messages are slow or lost, and processes are frozen or suspended: all by one seed. */
+/** Three clients compete for one lock while clocks drift, messages are slow or lost, and processes are frozen or suspended. One seed determines everything. */
 final class Schedule {
     private static final int CLIENTS = 3;
     private static final int STEPS = 25;
     private static final long MILLI = 1_000_000;
 
-    /** How far the rates of two clocks may differ, and a client reckons with. */
+    /** The maximum difference between the rates of two clocks, which a client allows for. */
     private static final double DRIFT = 0.01;
 
     private final long seed;
@@ -28,7 +28,7 @@ final class Schedule {
     private long grants;
     private long losses;
 
-    /** In a store that may have served others, of which nothing is left but time. */
+    /** Uses a store that other schedules may have used. Only its time remains from them. */
     Schedule(InMemoryHoldfast holdfast, long seed) {
         this.holdfast = holdfast;
         this.seed = seed;
@@ -47,7 +47,7 @@ final class Schedule {
         List<HoldfastClient> clients = new ArrayList<>();
         for (int i = 0; i < CLIENTS; i++) {
             HoldfastClient client = holdfast.newClient();
-            // The store's clock runs true: so a client's may be off by the whole of it.
+            // The clock of the store is exact, so the clock of a client may have the full drift.
             holdfast.of(client).spoil(1 + DRIFT * (2 * random.nextDouble() - 1) * 0.99, this::latency);
             clients.add(client);
             held.put(client, new ArrayList<>());
@@ -119,7 +119,7 @@ final class Schedule {
             holdfast.of(client).suspended(millis * MILLI);
         }
         isAsleep.put(client, false);
-        look(); // what the process sees before anything of what is due in it has been done
+        look(); // what the process sees before it has run any task that is due
         holdfast.thaw(client);
     }
 
@@ -131,7 +131,7 @@ final class Schedule {
         return held.getOrDefault(client, new ArrayList<>());
     }
 
-    /** Nobody who is awake believes in the lock beside another. */
+    /** Checks that no two running clients assume that they hold the lock. */
     private void look() {
         long believers = held.entrySet().stream()
                 .filter(it -> !isAsleep.getOrDefault(it.getKey(), false))

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three real nodes that ask for certificates and access tokens, and pass requests on to each other all the same. */
+/** Three real nodes that require certificates and access tokens, and still forward requests to each other. */
 @Tag("faults") // three nodes, and certificates made for them
 class SecurityTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -126,7 +126,7 @@ class SecurityTest {
     }
 
     @Test
-    void who_has_certificate_and_token_gets_locks_at_any_node_also_passed_on_to_the_leader() throws Exception {
+    void a_client_with_certificate_and_token_gets_locks_at_any_node_including_followers() throws Exception {
         for (String endpoint : ENDPOINTS) {
             try (HoldfastClient client = HoldfastClient.builder()
                     .endpoints(List.of(endpoint))
@@ -177,7 +177,7 @@ class SecurityTest {
         return HttpClient.newBuilder().sslContext(context.context()).build();
     }
 
-    /** How many nodes pass an acquire on that comes to them: all but the leader. */
+    /** Counts the nodes that forward an acquire: all except the leader. */
     private static int passedOn() throws Exception {
         int passedOn = 0;
         ChannelCredentials credentials = TlsChannelCredentials.newBuilder()
@@ -197,7 +197,7 @@ class SecurityTest {
     }
 
     @Test
-    void without_a_token_or_with_another_each_call_is_denied_and_health_is_not() throws Exception {
+    void each_call_except_health_is_denied_without_a_valid_token() throws Exception {
         ClientTls tls = ClientTls.trusting(authority).withCertificate(workerCertificate, workerKey);
         try (HoldfastClient none =
                         HoldfastClient.builder().endpoints(ENDPOINTS).tls(tls).build();
@@ -230,7 +230,7 @@ class SecurityTest {
     }
 
     @Test
-    void without_a_certificate_or_without_encryption_nobody_comes_in() {
+    void a_client_without_a_certificate_or_without_encryption_is_refused() {
         Duration brief = Duration.ofMillis(1_500);
         try (HoldfastClient plain = HoldfastClient.builder()
                         .endpoints(ENDPOINTS)
@@ -249,7 +249,7 @@ class SecurityTest {
     }
 
     @Test
-    void a_file_that_will_not_do_is_named_with_its_key_at_the_start() throws IOException {
+    void an_unusable_file_is_named_with_its_key_at_the_start() throws IOException {
         Path rubbish = Files.writeString(folder.resolve("rubbish"), "short\n");
         assertThatThrownBy(() -> startAlone("tls: {certificate: %s, key: %s}".formatted(rubbish, key)))
                 .isInstanceOf(StartException.class)
@@ -268,7 +268,7 @@ class SecurityTest {
     }
 
     @Test
-    void a_token_that_is_added_to_the_file_counts_soon() throws IOException {
+    void a_token_that_is_added_to_the_file_is_accepted_soon() throws IOException {
         String added = "another-token-0123456789";
         Files.writeString(tokens, TOKEN + "\n" + added + "\n");
         try (HoldfastClient client = HoldfastClient.builder()

@@ -58,6 +58,6 @@ final class RealRedis implements AutoCloseable {
 
     @Override
     public void close() {
-        process.destroyForcibly(); // while a script runs, Redis ignores the polite signal
+        process.destroyForcibly(); // while a script runs, Redis ignores SIGTERM
     }
 }

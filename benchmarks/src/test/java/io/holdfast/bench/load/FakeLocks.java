@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** Locks in this process, with leases that end too early by choice, and a service that can stop for a while. */
+/** Locks in this process. A test can make leases end too early, and can pause the service. */
 final class FakeLocks implements LockSystem, LockSystem.Leases {
     private final Map<String, Semaphore> locks = new ConcurrentHashMap<>();
     private final long earlyMillis;

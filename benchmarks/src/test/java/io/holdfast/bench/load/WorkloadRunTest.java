@@ -19,7 +19,7 @@ class WorkloadRunTest {
     }
 
     @Test
-    void each_number_of_callers_is_a_result_of_its_own() throws Exception {
+    void each_number_of_callers_has_its_own_result() throws Exception {
         run(new FakeLocks(0), BenchWorkload.W1);
         assertThat(results).extracting(BenchResult::clients).containsExactly(1, 8);
         assertThat(results).allSatisfy(result -> {
@@ -29,13 +29,13 @@ class WorkloadRunTest {
     }
 
     @Test
-    void a_lock_that_passes_on_before_its_lease_has_ended_counts_as_early() throws Exception {
+    void a_handover_before_the_lease_has_ended_counts_as_early() throws Exception {
         assertThat(run(new FakeLocks(500), BenchWorkload.W5).values()).containsEntry("early", 5.0);
         assertThat(run(new FakeLocks(0), BenchWorkload.W5).values()).containsEntry("early", 0.0);
     }
 
     @Test
-    void a_service_that_stops_costs_all_who_were_due_meanwhile() throws Exception {
+    void a_pause_of_the_service_counts_for_all_requests_that_were_due_meanwhile() throws Exception {
         FakeLocks locks = new FakeLocks(0);
         locks.stopFor(500);
         BenchResult result = run(locks, BenchWorkload.W6);
@@ -46,7 +46,7 @@ class WorkloadRunTest {
     }
 
     @Test
-    void a_service_without_a_leader_is_not_asked_to_lose_one() {
+    void a_service_without_a_leader_is_not_asked_to_kill_its_leader() {
         assertThat(BenchWorkload.W4.suits(new FakeLocks(0))).isFalse();
         assertThat(BenchWorkload.W3.suits(new FakeLocks(0))).isTrue();
     }

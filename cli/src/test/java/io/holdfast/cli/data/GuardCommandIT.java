@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The guard of PostgreSQL, installed by command in a real one; and the demo, with that one and without. */
+/** Tests the command that installs the guard in a real PostgreSQL, and the demo with and without that database. */
 @Tag("faults")
 class GuardCommandIT {
     private static EmbeddedPostgres postgres;
@@ -58,7 +58,7 @@ class GuardCommandIT {
     }
 
     @Test
-    void the_sql_is_printed_and_only_run_if_told_so() throws Exception {
+    void the_sql_is_printed_and_runs_only_on_request() throws Exception {
         CommandLineRun printed = guard("--table", "stock:item:stock/");
         assertThat(printed.code()).isZero();
         assertThat(printed.out()).contains("CREATE SCHEMA", "holdfast.guard_row('stock/', 'item')");
@@ -76,7 +76,7 @@ class GuardCommandIT {
     }
 
     @Test
-    void what_cannot_be_is_refused_by_name() throws Exception {
+    void invalid_arguments_are_refused_by_name() throws Exception {
         assertThat(guard("--table", "stock").err())
                 .isEqualTo("holdfast: --table is \"stock\"; it must be TABLE:KEY or TABLE:KEY:PREFIX\n");
         assertThat(guard("--remove").code()).isEqualTo(2);
@@ -111,7 +111,7 @@ class GuardCommandIT {
     }
 
     @Test
-    void the_demo_comes_out_right_and_leaves_nothing() throws Exception {
+    void the_demo_gives_the_right_result_and_leaves_nothing_behind() throws Exception {
         CommandLineRun demo = CommandLineRun.of("demo", "--ttl", "2s");
         assertThat(demo.code()).as(demo.out() + demo.err()).isZero();
         assertThat(demo.out())
@@ -121,7 +121,7 @@ class GuardCommandIT {
     }
 
     @Test
-    void a_demo_that_is_told_to_end_leaves_nothing() throws Exception {
+    void a_terminated_demo_leaves_nothing_behind() throws Exception {
         Process demo = CommandLineRun.start("demo");
         try (BufferedReader said = demo.inputReader(UTF_8)) {
             assertThat(said.readLine()).contains("starting n1, n2, n3");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Under the name of a backup there is only ever a whole one. */
+/** A file with the name of the backup is always a complete backup. */
 class NewBackupFileTest {
     @TempDir
     Path folder;
@@ -32,7 +32,7 @@ class NewBackupFileTest {
     }
 
     @Test
-    void a_backup_gets_its_name_when_it_has_come_whole() throws Exception {
+    void a_backup_gets_its_name_when_it_is_complete() throws Exception {
         NewBackupFile target = NewBackupFile.check(file, false);
 
         target.write(out -> {
@@ -47,7 +47,7 @@ class NewBackupFileTest {
     }
 
     @Test
-    void what_is_there_already_stays_unless_it_is_to_be_replaced() throws Exception {
+    void an_existing_file_stays_unless_replacing_is_requested() throws Exception {
         Files.writeString(file, "sunday's", UTF_8);
 
         assertRefused(() -> NewBackupFile.check(file, false), file + " exists already; --force replaces it");
@@ -61,7 +61,7 @@ class NewBackupFileTest {
     }
 
     @Test
-    void what_comes_under_its_name_meanwhile_stays_too() throws Exception {
+    void a_file_that_is_created_under_the_same_name_meanwhile_stays_too() throws Exception {
         NewBackupFile target = NewBackupFile.check(file, false);
 
         assertRefused(
@@ -76,7 +76,7 @@ class NewBackupFileTest {
     }
 
     @Test
-    void a_backup_that_does_not_come_whole_leaves_nothing_and_replaces_nothing() throws Exception {
+    void an_incomplete_backup_leaves_nothing_and_replaces_nothing() throws Exception {
         Files.writeString(file, "sunday's", UTF_8);
         NewBackupFile target = NewBackupFile.check(file, true);
 
@@ -91,7 +91,7 @@ class NewBackupFileTest {
     }
 
     @Test
-    void what_cannot_be_read_again_gets_no_name() throws Exception {
+    void an_unreadable_backup_does_not_get_its_name() throws Exception {
         byte[] damaged = backup.bytes();
         damaged[damaged.length / 2] ^= 1;
 
@@ -105,7 +105,7 @@ class NewBackupFileTest {
     }
 
     @Test
-    void what_an_attempt_that_was_killed_left_is_overwritten() throws Exception {
+    void the_partial_file_of_a_killed_attempt_is_overwritten() throws Exception {
         Files.writeString(folder.resolve("backups/monday.zip.part"), "half of it and much more than that", UTF_8);
 
         NewBackupFile.check(file, false).write(out -> {
@@ -118,7 +118,7 @@ class NewBackupFileTest {
     }
 
     @Test
-    void a_place_that_cannot_be_is_refused_before_any_work() {
+    void an_invalid_destination_is_refused_before_any_work() {
         Path nowhere = folder.resolve("nowhere/monday.zip");
 
         assertRefused(

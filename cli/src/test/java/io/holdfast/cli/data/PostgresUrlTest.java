@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class PostgresUrlTest {
     @Test
-    void a_url_as_psql_takes_it_is_one_for_the_driver() {
+    void a_psql_url_is_converted_to_a_driver_url() {
         PostgresUrl url = PostgresUrl.of("postgresql://shop:s%26cret@db:5433/orders?sslmode=require");
         assertThat(url.jdbc()).isEqualTo("jdbc:postgresql://db:5433/orders?sslmode=require");
         assertThat(url.properties()).containsEntry("user", "shop").containsEntry("password", "s&cret");
@@ -19,7 +19,7 @@ class PostgresUrlTest {
     }
 
     @Test
-    void what_names_no_database_is_refused_without_showing_a_password() {
+    void an_invalid_url_is_refused_without_showing_the_password() {
         assertThatExceptionOfType(CommandFailure.class)
                 .isThrownBy(() -> PostgresUrl.of("mysql://me:secret@db/orders"))
                 .satisfies(it ->

@@ -18,7 +18,7 @@ public final class TestBackup {
     private final byte[] bytes;
     private final long contentBytes;
 
-    /** Makes one in a folder that is empty. */
+    /** Creates a backup in an empty folder. */
     public TestBackup(Path folder) throws IOException {
         Files.writeString(folder.resolve("CURRENT"), "MANIFEST-000005\n", UTF_8);
         BackupManifest manifest = BackupManifest.of(
@@ -36,7 +36,7 @@ public final class TestBackup {
         return bytes.clone();
     }
 
-    /** What the node says of it. */
+    /** The facts that the node reports about the backup. */
     BackupInfo info() {
         return new BackupInfo(
                 "n2", "test", 3, 42, 1_000, 2_752_512, DIGEST, contentBytes, bytes.length, "e3".repeat(32));

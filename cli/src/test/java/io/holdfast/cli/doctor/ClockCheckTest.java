@@ -23,7 +23,7 @@ class ClockCheckTest {
     }
 
     @Test
-    void a_wall_clock_that_is_wrong_is_a_problem_of_people_and_not_of_leases() {
+    void a_wrong_wall_clock_affects_people_but_not_leases() {
         Finding finding = ClockCheck.check(at(-90_000, 1, 0, 0), at(-90_000, 1, SECOND, SECOND));
         assertThat(finding.state()).isEqualTo(Finding.State.PROBLEM);
         assertThat(finding.messages())
@@ -40,7 +40,7 @@ class ClockCheckTest {
     }
 
     @Test
-    void answers_that_took_long_prove_nothing() {
+    void slow_answers_are_not_used_to_judge_a_clock() {
         assertThat(ClockCheck.check(at(5_000, 4_000, 0, 0), at(0, 30, SECOND, SECOND + SECOND / 20))
                         .state())
                 .isEqualTo(Finding.State.OK);

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What a person reads at night. */
+/** Checks the descriptions of problems that an on-call engineer reads. */
 class ClusterProblemsTest {
     private static final NodeTrouble REFUSED = new NodeTrouble("CONNECTION_REFUSED", "connection refused");
     private static final NodeTrouble LATE = new NodeTrouble("NO_ANSWER", "no answer within 4 s");
 
     @Test
-    void a_cluster_that_is_well_has_no_problems() {
+    void a_healthy_cluster_has_no_problems() {
         assertThat(problems("n1", up("n1"), up("n2"), up("n3"))).isEmpty();
     }
 
@@ -60,7 +60,7 @@ class ClusterProblemsTest {
     }
 
     @Test
-    void one_node_less_says_how_many_more_may_fail() {
+    void with_one_node_down_it_says_how_many_more_may_fail() {
         assertThat(last(problems("n1", up("n1"), up("n2"), down("n3", REFUSED))))
                 .isEqualTo("n3 does not answer. The cluster works, but stops if one more node fails. Start n3.");
         assertThat(last(problems("n1", up("n1"), up("n2"), up("n3"), up("n4"), down("n5", REFUSED))))
@@ -68,13 +68,13 @@ class ClusterProblemsTest {
     }
 
     @Test
-    void a_node_s_own_troubles_are_told_with_its_name() {
+    void the_problems_of_a_node_are_reported_with_its_name() {
         Node full = node("n3", true, new NodeTrouble("DISK_FULL", "the disk is full: 0 MiB are free"));
         assertThat(problems("n1", up("n1"), up("n2"), full)).containsExactly("n3: the disk is full: 0 MiB are free");
     }
 
     @Test
-    void nodes_that_all_answer_and_have_no_leader_do_not_each_say_so() {
+    void a_missing_leader_is_not_reported_for_each_node_separately() {
         Node without = node("n1", true, new NodeTrouble("NO_LEADER", "no leader is known"));
         assertThat(problems("", without, up("n2"), up("n3")))
                 .singleElement()

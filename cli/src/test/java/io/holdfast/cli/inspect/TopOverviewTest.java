@@ -22,7 +22,7 @@ final class TopOverviewTest {
     private static final Terminal.Size SMALL = new Terminal.Size(80, 24);
 
     @Test
-    void it_fits_a_small_terminal_whatever_the_names_are() {
+    void the_overview_fits_a_small_terminal_with_any_names() {
         List<LockInfo> locks = IntStream.rangeClosed(1, 50)
                 .mapToObj(i -> lock("漢字/" + "long".repeat(i), "worker-" + "7".repeat(i), i, i))
                 .toList();

@@ -35,7 +35,7 @@ final class WatchCommandIT {
     }
 
     @Test
-    void events_from_an_index_on_are_shown_a_line_each() throws Exception {
+    void events_from_a_given_index_are_shown_one_per_line() throws Exception {
         long token = acquireAndRelease("shown/a");
         String from = Long.toString(token / TOKENS_PER_ENTRY);
 
@@ -81,7 +81,7 @@ final class WatchCommandIT {
     }
 
     @Test
-    void a_stale_look_says_where_it_comes_from_and_how_old_it_may_be() throws Exception {
+    void a_stale_read_shows_its_source_and_its_maximum_age() throws Exception {
         try (HoldfastClient client = HoldfastClient.connect(node.endpoint())) {
             var granted =
                     (Acquisition.Granted) client.acquire(LockRequest.of("old/a").withTtl(Duration.ofMinutes(5)));
@@ -98,7 +98,7 @@ final class WatchCommandIT {
     }
 
     @Test
-    void bad_usage_is_told() throws Exception {
+    void wrong_usage_is_reported() throws Exception {
         assertThat(watch("watch", "--exact").code()).isEqualTo(ExitCode.USAGE.code());
         assertThat(watch("watch", "--from", "-3").code()).isEqualTo(ExitCode.USAGE.code());
         assertThat(watch("watch", "--help").out()).contains("Examples:");

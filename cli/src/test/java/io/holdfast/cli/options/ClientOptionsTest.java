@@ -22,7 +22,7 @@ class ClientOptionsTest {
     }
 
     @Test
-    void the_option_goes_before_the_variable() {
+    void the_option_takes_precedence_over_the_variable() {
         assertThat(ClientOptions.endpoints("a:1, b:2", "c:3")).containsExactly("a:1", "b:2");
         assertThat(ClientOptions.endpoints(null, "c:3")).containsExactly("c:3");
     }

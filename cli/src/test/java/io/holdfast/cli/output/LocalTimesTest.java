@@ -47,7 +47,7 @@ class LocalTimesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"yesterday", "5m", "51", "2026-12-19", "", "02", "02:1"})
-    void other_text_is_no_time(String typed) {
+    void other_text_is_not_a_time(String typed) {
         assertThat(LocalTimes.parse(typed, NOW)).isEmpty();
     }
 
@@ -60,7 +60,7 @@ class LocalTimesTest {
                 "2026-03-29 02:10 | set forward past 2026-03-29 02:10",
                 "2026-10-25 02:10 | showed 2026-10-25 02:10 twice; add the offset: \"2026-10-25 02:10+02:00\""
             })
-    void a_time_that_never_came_or_came_twice_is_refused(String typed, String why) {
+    void a_time_that_was_skipped_or_occurred_twice_is_refused(String typed, String why) {
         assertThatThrownBy(() -> LocalTimes.parse(typed, NOW))
                 .isInstanceOf(DateTimeException.class)
                 .hasMessageContaining(why);

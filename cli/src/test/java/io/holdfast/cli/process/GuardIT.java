@@ -16,15 +16,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of a command whose supervisor, a process of its own here, is killed, frozen or sent signals. */
+/** Tests what happens to a command when its supervisor, a separate process here, is killed, frozen or receives signals. */
 @Timeout(120)
 final class GuardIT {
     private static final int FOR_EVER = 1_000_000;
 
-    /** Long enough that the tenth of it which is kept as a margin bears a busy machine. */
+    /** Long enough that the safety margin, a tenth of this time, is sufficient on a busy machine. */
     private static final Duration TTL = Duration.ofSeconds(4);
 
-    /** Left the session, so nobody but a living supervisor can find it. */
+    /** This process has left the session, so only a running supervisor can find it. */
     private static final String OUTSIDE = "session.beat";
 
     @TempDir
@@ -42,7 +42,7 @@ final class GuardIT {
     }
 
     @Test
-    void killed_supervisor_no_member_of_the_session_runs_at_the_deadline() throws Exception {
+    void if_the_supervisor_is_killed_no_member_of_the_session_runs_at_the_deadline() throws Exception {
         Process supervisor = supervise(TTL, FOR_EVER, Heartbeat.FAMILY);
         Heartbeat.awaitAll(folder);
 
@@ -55,7 +55,7 @@ final class GuardIT {
 
     @Test
     @Tag("faults")
-    void a_supervisor_killed_with_its_whole_group_is_avenged_too() throws Exception {
+    void the_command_is_also_ended_if_the_whole_group_of_the_supervisor_is_killed() throws Exception {
         Process supervisor = supervise(TTL, FOR_EVER, Heartbeat.FAMILY);
         Heartbeat.awaitAll(folder);
         String group = Proc.stat(supervisor.pid()).orElseThrow()[2];
@@ -68,7 +68,7 @@ final class GuardIT {
     }
 
     @Test
-    void killed_supervisor_a_command_that_heeds_sigterm_goes_at_once() throws Exception {
+    void if_the_supervisor_is_killed_a_command_that_obeys_sigterm_ends_at_once() throws Exception {
         Process supervisor = supervise(
                 Duration.ofMinutes(5),
                 FOR_EVER,
@@ -83,7 +83,7 @@ final class GuardIT {
 
     @Test
     @Tag("faults")
-    void frozen_supervisor_nothing_in_the_session_runs_at_the_deadline() throws Exception {
+    void if_the_supervisor_is_frozen_nothing_in_the_session_runs_at_the_deadline() throws Exception {
         Process supervisor = supervise(TTL, FOR_EVER, Heartbeat.FAMILY);
         Heartbeat.awaitAll(folder);
 
@@ -100,7 +100,7 @@ final class GuardIT {
 
     @Test
     @Tag("faults")
-    void no_renewals_nothing_at_all_runs_at_the_deadline() throws Exception {
+    void without_renewals_no_process_runs_at_the_deadline() throws Exception {
         Process supervisor = supervise(TTL, 1, Heartbeat.FAMILY);
 
         assertThat(supervisor.waitFor(60, TimeUnit.SECONDS)).isTrue();
@@ -133,7 +133,7 @@ final class GuardIT {
         assertThat(supervisor.exitValue()).isEqualTo(77);
     }
 
-    /** {@return whether whoever started these tests ignores the signal, as a shell does for its background jobs: no child can then catch it} */
+    /** {@return whether the parent process ignores the signal, as a shell does for background jobs; then no child can catch it} */
     private static boolean isIgnored(String signal) throws Exception {
         String probe = "trap 'exit 7' " + signal + "; kill -s " + signal + " $$; exit 3";
         return new ProcessBuilder("sh", "-c", probe).start().waitFor() != 7;

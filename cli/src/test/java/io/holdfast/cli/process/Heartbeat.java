@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A family of processes that write the time since boot to a file each, every hundredth of a second, and heed no SIGTERM. */
+/** A group of processes that ignore SIGTERM. Each writes the time since boot to its own file every 10 ms. */
 final class Heartbeat {
     private static final String BEAT = "trap '' TERM INT HUP; exec 9<> <(:); "
             + "while :; do read -r up rest </proc/uptime; echo $up >> $0; read -r -t 0.01 -u 9 line; done";
@@ -50,7 +50,7 @@ final class Heartbeat {
                 });
     }
 
-    /** Ends those that nobody else could find. */
+    /** Kills the processes that the supervisor and the warden could not find. */
     static void endAll(Path folder) {
         ProcessHandle.allProcesses()
                 .filter(it -> it.info().commandLine().orElse("").endsWith(".beat"))

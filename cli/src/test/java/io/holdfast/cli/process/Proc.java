@@ -28,7 +28,7 @@ final class Proc {
         }
     }
 
-    /** True for a process that runs: not one that has ended and is not buried yet. */
+    /** Returns true if the process runs, and false if it has ended or is a zombie. */
     static boolean isAlive(long pid) {
         return stat(pid).filter(fields -> !fields[0].equals("Z")).isPresent();
     }

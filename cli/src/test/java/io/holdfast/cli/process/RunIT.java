@@ -143,7 +143,7 @@ final class RunIT {
     }
 
     @Test
-    void a_lock_that_is_taken_can_be_told_from_a_command_that_failed() throws Exception {
+    void a_busy_lock_can_be_distinguished_from_a_failed_command() throws Exception {
         Process holder = shell("exec " + LAUNCHER + " run taken sh -c 'echo; exec sleep 1000'");
         assertThat(holder.inputReader().readLine()).isEmpty();
 
@@ -160,7 +160,7 @@ final class RunIT {
     }
 
     @Test
-    void in_a_deleted_folder_run_works_and_a_jvm_that_does_not_start_is_no_taken_lock() throws Exception {
+    void run_works_in_a_deleted_folder_and_a_failed_jvm_start_is_not_reported_as_a_busy_lock() throws Exception {
         String gone = folder.resolve("gone").toString();
         assertThat(output(shell("mkdir " + gone + "; cd " + gone + "; rmdir " + gone + "; " + LAUNCHER
                         + " run deleted echo ran")))

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class StopTimesTest {
     @ParameterizedTest
     @ValueSource(longs = {100, 150, 1_000, 2_000, 10_000, 60_000, 86_400_000})
-    void all_comes_in_order_and_before_the_deadline_for_every_ttl(long ttlMillis) {
+    void all_steps_happen_in_order_and_before_the_deadline_for_every_ttl(long ttlMillis) {
         Duration ttl = Duration.ofMillis(ttlMillis);
         long sent = 5_000_000_000L;
         long deadline = sent + (long) (ttl.toNanos() * 0.99);

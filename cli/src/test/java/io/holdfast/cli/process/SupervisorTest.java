@@ -50,12 +50,12 @@ final class SupervisorTest {
     }
 
     @Test
-    void a_command_ended_by_a_signal_tells_which() throws Exception {
+    void a_command_ended_by_a_signal_reports_the_signal() throws Exception {
         assertThat(run(LONG, "kill -s USR2 $$").exitCode()).isEqualTo(128 + 12);
     }
 
     @Test
-    void the_command_sees_what_it_was_given_and_not_what_was_taken_away() throws Exception {
+    void the_command_sees_added_environment_variables_but_not_removed_ones() throws Exception {
         run(new TestLease(LONG), Map.of("HOLDFAST_TOKEN", "65536", "PATH", ""), "/usr/bin/env > $0; ", OnLost.KILL);
 
         assertThat(Files.readAllLines(file("out")))
@@ -140,7 +140,7 @@ final class SupervisorTest {
     }
 
     @Test
-    void nothing_of_a_stubborn_command_runs_at_the_deadline() throws Exception {
+    void a_command_that_ignores_sigterm_has_no_process_left_at_the_deadline() throws Exception {
         TestLease lease = new TestLease(Duration.ofSeconds(1));
         Outcome outcome = run(lease, Map.of(), Heartbeat.FAMILY, OnLost.KILL);
 
@@ -151,7 +151,7 @@ final class SupervisorTest {
     }
 
     @Test
-    void a_lock_that_the_store_says_is_gone_ends_the_command_soon() throws Exception {
+    void the_command_ends_soon_after_the_store_reports_that_the_lock_is_lost() throws Exception {
         TestLease lease = new TestLease(LONG);
         CompletableFuture<Outcome> outcome =
                 inBackground(lease, "trap '' TERM; echo $$ > $0; while :; do sleep 0.01; done");
@@ -163,7 +163,7 @@ final class SupervisorTest {
     }
 
     @Test
-    void told_only_to_warn_a_lost_lease_ends_nothing() throws Exception {
+    void in_warn_only_mode_a_lost_lease_does_not_end_the_command() throws Exception {
         TestLease lease = new TestLease(Duration.ofMillis(300));
 
         Outcome outcome = run(lease, Map.of(), "sleep 1; exit 5", OnLost.WARN);
@@ -173,7 +173,7 @@ final class SupervisorTest {
     }
 
     @Test
-    void what_the_command_leaves_behind_ends_before_the_lock_is_released() throws Exception {
+    void remaining_child_processes_end_before_the_lock_is_released() throws Exception {
         Outcome outcome = run(LONG, "echo $$ > $0; sleep 100 & timeout 100 sleep 100 & exit 3");
 
         assertThat(outcome.exitCode()).isEqualTo(3);
@@ -198,7 +198,7 @@ final class SupervisorTest {
     }
 
     @Test
-    void the_warden_goes_and_leaves_nothing_behind() throws Exception {
+    void the_warden_exits_and_leaves_nothing_behind() throws Exception {
         CompletableFuture<Outcome> outcome =
                 inBackground(new TestLease(LONG), "echo $$ > $0; read -r line < " + fifo());
         awaitPid();

@@ -6,7 +6,7 @@ import java.time.Duration;
 final class TestLease implements Supervisor.Lease {
     private final Duration ttl;
 
-    // Written by whoever renews, read by the supervisor.
+    // Written by the renewing thread, read by the supervisor.
     private volatile long deadlineNanos;
 
     TestLease(Duration ttl) {

@@ -20,7 +20,7 @@ class StoriesIT extends OnStage {
     }
 
     @Test
-    void a_pause_sells_what_is_not_there_unless_there_is_a_guard() throws InterruptedException {
+    void a_paused_seller_oversells_unless_there_is_a_guard() throws InterruptedException {
         play(new FrozenWorkerStory(LEASE, LEASE, 0));
     }
 

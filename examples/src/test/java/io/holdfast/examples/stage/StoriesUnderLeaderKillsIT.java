@@ -4,7 +4,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The stories with the node that leads killed three times in each. */
+/** Runs the stories, and kills the leader three times in each. */
 @Tag("faults")
 class StoriesUnderLeaderKillsIT extends OnStage {
     private static final Duration LEASE = Duration.ofSeconds(3);
@@ -21,7 +21,7 @@ class StoriesUnderLeaderKillsIT extends OnStage {
     }
 
     @Test
-    void a_pause_sells_what_is_not_there_unless_there_is_a_guard() throws InterruptedException {
+    void a_paused_seller_oversells_unless_there_is_a_guard() throws InterruptedException {
         play(new FrozenWorkerStory(LEASE, Duration.ofSeconds(4), LEADER_KILLS));
     }
 

@@ -35,7 +35,7 @@ class ConvictionIT {
 
     @ParameterizedTest
     @EnumSource
-    void a_broken_store_is_convicted(Variant variant) throws IOException, InterruptedException {
+    void the_harness_detects_a_broken_store(Variant variant) throws IOException, InterruptedException {
         boolean needsClocks = variant.nemeses().contains(Nemeses.CLOCKS);
         assumeTrue(!needsClocks || ClockedNetwork.library().isPresent(), "needs the package faketime");
         JavaCommand java =

@@ -73,7 +73,7 @@ enum Variant {
             "specification",
             "linearizability",
             "no-early-expiry"),
-    /** If a follower says that it has the snapshot already, the leader takes that for log index 0. */
+    /** If a follower says that it has the snapshot already, the leader treats that as log index 0. */
     SNAPSHOT_SENT_FOR_EVER(
             "a snapshot is sent again for ever when the last reply is lost",
             Workload.LOCK,

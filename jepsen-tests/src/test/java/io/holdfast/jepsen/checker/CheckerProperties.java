@@ -8,12 +8,12 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.statistics.Statistics;
 
-/** The checkers find what a wrong store did whenever it could be seen, and never blame a right one. */
+/** The checkers detect every visible error of a faulty store, and never report an error for a correct store. */
 class CheckerProperties {
     private static final int STEPS = 60;
 
     @Property
-    void a_right_store_is_never_blamed(@ForAll long seed) {
+    void a_correct_store_has_no_violation(@ForAll long seed) {
         RunHistory history = new SimulatedStore(seed, Fault.NONE).run(STEPS);
         assertThat(Rules.OF_HISTORIES)
                 .allSatisfy(c -> assertThat(c.check(history).problems()).isEmpty());
@@ -30,12 +30,12 @@ class CheckerProperties {
     }
 
     @Property
-    void a_falling_token_is_found(@ForAll long seed) {
+    void a_decreasing_token_is_found(@ForAll long seed) {
         assertFound(new FencingOrder(), new SimulatedStore(seed, Fault.LOWER_TOKEN));
     }
 
     @Property
-    void what_a_wrong_store_did_cannot_be_told_as_one_story(@ForAll long seed) {
+    void the_history_of_a_faulty_store_is_not_linearizable(@ForAll long seed) {
         assertFound(new Linearizability(), new SimulatedStore(seed, Fault.LOWER_TOKEN));
     }
 

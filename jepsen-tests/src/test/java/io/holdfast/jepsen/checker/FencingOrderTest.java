@@ -20,7 +20,7 @@ class FencingOrderTest {
     }
 
     @Test
-    void concurrent_asks_may_be_granted_in_any_order() {
+    void concurrent_acquires_may_be_granted_in_any_order() {
         var history = new Story()
                 .granted("A", 20, 0, 50)
                 .granted("B", 10, 1, 60)
@@ -37,7 +37,7 @@ class FencingOrderTest {
     }
 
     @Test
-    void locks_that_are_granted_as_one_have_one_token() {
+    void locks_that_are_granted_together_have_one_token() {
         var history = new Story().granted("A", 10, 0, 50).on("orders/43").granted("A", 10, 0, 50);
         assertThat(checker.check(history.end()).problems()).isEmpty();
         var twoClients = history.on("orders/44").granted("B", 10, 0, 50);
@@ -45,7 +45,7 @@ class FencingOrderTest {
     }
 
     @Test
-    void a_lower_token_for_who_asked_after_a_higher_one_was_known_is_wrong() {
+    void a_lower_token_for_a_request_sent_after_a_higher_token_was_known_is_wrong() {
         var history = new Story()
                 .granted("A", 20, 0, 50)
                 .granted("B", 30, 0, 40)

@@ -14,12 +14,12 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What is left of a long history with one wrong grant in it. */
+/** Tests how a long history with one wrong grant is reduced. */
 class HistoryShrinkerTest {
     private final List<Operation> operations = new ArrayList<>();
 
     @Test
-    void two_holds_at_once_are_left_of_a_thousand_operations() {
+    void a_thousand_operations_are_reduced_to_the_two_overlapping_holds() {
         for (int i = 1; i <= 200; i++) {
             hold("x", i, 10L * i, 10L * i + 5);
         }
@@ -42,7 +42,7 @@ class HistoryShrinkerTest {
     }
 
     @Test
-    void a_history_that_keeps_the_rule_is_left_as_it_is() {
+    void a_history_that_follows_the_rule_is_not_changed() {
         hold("x", 1, 10, 20);
         RunHistory history = new RunHistory(operations);
 

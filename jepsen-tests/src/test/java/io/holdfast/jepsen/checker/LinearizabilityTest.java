@@ -20,7 +20,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void one_after_another_is_fine() {
+    void sequential_holds_are_correct() {
         assertFine(new Story()
                 .granted("A", 1, 0, 10)
                 .saw("B", 11, 12, 1L)
@@ -30,7 +30,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void what_overlaps_may_have_happened_in_any_order() {
+    void overlapping_operations_may_take_effect_in_any_order() {
         assertFine(new Story().granted("A", 1, 0, 10).granted("B", 2, 5, 40).released("A", 1, 20, 30));
         assertFine(new Story().granted("A", 1, 0, 10).saw("B", 5, 40).saw("C", 5, 40, 1L));
     }
@@ -85,7 +85,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void what_nobody_was_told_may_have_happened_or_not() {
+    void an_operation_without_an_answer_may_or_may_not_have_taken_effect() {
         assertFine(new Story()
                 .acquire("A", 0, 10, Answer.UNKNOWN)
                 .refused("B", 20, 30)
@@ -101,7 +101,7 @@ class LinearizabilityTest {
                 .granted("A", 1, 0, 10)
                 .release("A", 1, 20, 30, Answer.UNKNOWN)
                 .renewed("A", 1, 40, 50));
-        // It happened after all, and then there is no way back.
+        // Once the operation is known to have taken effect, it cannot be undone.
         assertConvicted(new Story()
                 .granted("A", 1, 0, 10)
                 .release("A", 1, 20, 30, Answer.UNKNOWN)
@@ -109,9 +109,9 @@ class LinearizabilityTest {
                 .renewed("A", 1, 60, 70));
     }
 
-    /** Found by the fault harness: the client froze while it waited, and its patience was over when it woke up. */
+    /** Found by the fault harness: the client froze while it waited, and its wait had timed out when it resumed. */
     @Test
-    void who_waits_for_longer_than_a_lease_may_have_had_the_lock_without_knowing() {
+    void a_client_that_waits_longer_than_a_lease_may_have_held_the_lock_without_knowing() {
         Story waited = new Story().granted("A", 1, 0, 10).released("A", 1, 100, 110);
         assertFine(waited.timedOut("B", 20, 2_000).saw("C", 200, 210, 3L).saw("C", 1_500, 1_510));
 
@@ -120,7 +120,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void a_token_that_falls_is_found() {
+    void a_decreasing_token_is_found() {
         assertConvicted(
                 new Story().granted("A", 7, 0, 10).released("A", 7, 20, 30).granted("B", 6, 40, 50));
     }
@@ -145,7 +145,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void no_more_permits_are_out_than_there_are() {
+    void no_more_permits_are_held_than_exist() {
         assertFine(new Story()
                 .as(RecordedMode.permits(1, 3))
                 .granted("A", 1, 0, 10)
@@ -158,7 +158,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void with_too_little_patience_nothing_is_decided() {
+    void a_search_that_reaches_its_limit_gives_no_verdict() {
         var history = new Story()
                 .granted("A", 1, 0, 10)
                 .released("A", 1, 20, 30)
@@ -171,7 +171,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void the_verdict_names_what_cannot_have_happened() {
+    void the_verdict_names_the_impossible_operation() {
         Verdict verdict = verdict(
                 new Story().granted("A", 1, 0, 10).granted("B", 2, 20, 30).renewed("A", 1, 40, 50));
         assertThat(verdict.operations()).isEqualTo(3);

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What must happen at last: a leader, service, caught-up nodes, renewed leases. */
+/** Tests the check for what must eventually happen: a leader is elected, service resumes, nodes catch up, and leases are renewed. */
 class LivenessTest {
     private static final long S = 1_000_000_000;
     private static final long END = 60;
@@ -89,7 +89,7 @@ class LivenessTest {
     }
 
     @Test
-    void service_must_be_back_before_a_fault_ends_that_leaves_a_majority_unharmed() {
+    void service_must_resume_during_a_fault_that_leaves_a_majority_unharmed() {
         long[] gap =
                 LongStream.rangeClosed(0, END).filter(at -> at < 11 || at > 30).toArray();
 
@@ -104,7 +104,7 @@ class LivenessTest {
     }
 
     @Test
-    void service_that_never_comes_back_is_missed() {
+    void service_that_never_resumes_is_reported() {
         assertThat(new Availability()
                         .check(evidence(lostAt30(), List.of(), 1, 2, 3))
                         .problems())

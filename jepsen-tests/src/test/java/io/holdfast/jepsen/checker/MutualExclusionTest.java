@@ -9,7 +9,7 @@ class MutualExclusionTest {
     private final MutualExclusion checker = new MutualExclusion();
 
     @Test
-    void one_after_the_other_is_right() {
+    void sequential_holds_are_correct() {
         var history = new Story()
                 .granted("A", 10, 0, 5)
                 .released("A", 10, 400, 420)
@@ -38,23 +38,23 @@ class MutualExclusionTest {
     }
 
     @Test
-    void a_renewal_makes_the_belief_longer() {
+    void a_renewal_extends_the_time_in_which_the_client_assumes_that_it_holds_the_lock() {
         var story = new Story().granted("A", 10, 0, 5).renewed("A", 10, 500, 510);
         assertThat(checker.check(story.granted("B", 20, 1_400, 1_489).end()).valid())
                 .isFalse();
     }
 
     @Test
-    void a_renewal_whose_answer_came_after_the_deadline_brings_the_belief_back_only_then() {
+    void a_renewal_answered_after_the_deadline_counts_only_from_its_answer() {
         var story = new Story().granted("A", 10, 0, 5).renewed("A", 10, 500, 1_200);
         assertThat(checker.check(story.end()).valid()).isTrue();
         assertThat(checker.check(story.granted("B", 20, 1_000, 1_100).end()).valid())
-                .as("B holds until 1 990, A believes again from 1 200")
+                .as("B holds until 1 990, A assumes that it holds again from 1 200")
                 .isFalse();
     }
 
     @Test
-    void a_failed_renewal_makes_nothing_longer() {
+    void a_failed_renewal_extends_nothing() {
         var history = new Story()
                 .granted("A", 10, 0, 5)
                 .renewal("A", 10, 500, 510, Answer.UNKNOWN)
@@ -64,7 +64,7 @@ class MutualExclusionTest {
     }
 
     @Test
-    void who_called_release_does_not_believe_any_more_even_if_the_call_failed() {
+    void a_hold_ends_when_the_client_calls_release_even_if_the_call_fails() {
         var history = new Story()
                 .granted("A", 10, 0, 5)
                 .release("A", 10, 300, 900, Answer.UNKNOWN)
@@ -74,7 +74,7 @@ class MutualExclusionTest {
     }
 
     @Test
-    void who_forgot_does_not_believe_any_more() {
+    void a_hold_ends_when_the_client_forgets_it() {
         var story = new Story().granted("A", 10, 0, 5).forgot("A", 10, 300);
         assertThat(checker.check(story.granted("B", 20, 290, 310).end()).valid())
                 .isTrue();

@@ -9,7 +9,7 @@ class NoEarlyExpiryTest {
     private final NoEarlyExpiry checker = new NoEarlyExpiry();
 
     @Test
-    void a_lock_that_passes_on_when_the_ttl_is_over_is_right() {
+    void a_handover_after_the_ttl_is_correct() {
         var history = new Story()
                 .granted("A", 10, 0, 5)
                 .grantedAfterWaiting("B", 20, 100, 900, 1_000)
@@ -19,7 +19,7 @@ class NoEarlyExpiryTest {
     }
 
     @Test
-    void a_lock_that_passes_on_one_millisecond_early_is_wrong() {
+    void a_handover_one_millisecond_early_is_wrong() {
         var history = new Story()
                 .granted("A", 10, 0, 5)
                 .grantedAfterWaiting("B", 20, 100, 900, 999)
@@ -31,7 +31,7 @@ class NoEarlyExpiryTest {
     }
 
     @Test
-    void the_ttl_counts_from_the_last_ask_of_a_waiter() {
+    void the_ttl_counts_from_the_last_request_of_a_waiter() {
         var story = new Story().grantedAfterWaiting("A", 10, 0, 700, 800);
         assertThat(checker.check(story.granted("B", 20, 1_500, 1_600).end()).valid())
                 .isFalse();
@@ -45,7 +45,7 @@ class NoEarlyExpiryTest {
     }
 
     @Test
-    void a_release_may_pass_the_lock_on_at_once() {
+    void a_release_allows_an_immediate_handover() {
         var history = new Story()
                 .granted("A", 10, 0, 5)
                 .release("A", 10, 50, 500, Answer.UNKNOWN)
@@ -55,7 +55,7 @@ class NoEarlyExpiryTest {
     }
 
     @Test
-    void a_client_that_died_is_owed_nothing_less() {
+    void a_dead_client_keeps_its_lock_for_the_full_ttl() {
         var history = new Story()
                 .granted("A", 10, 0, 5)
                 .forgot("A", 10, 600)
@@ -78,7 +78,7 @@ class NoEarlyExpiryTest {
     }
 
     @Test
-    void a_renewal_that_found_no_leader_says_nothing() {
+    void a_renewal_that_found_no_leader_is_no_violation() {
         var history = new Story()
                 .granted("A", 10, 0, 5)
                 .renewal("A", 10, 300, 310, Answer.FAILED)

@@ -19,12 +19,12 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.statistics.Statistics;
 
-/** The search finds an order whenever there is one, and only then: compared with one that tries all orders. */
+/** Compares the search with one that tries all orders. It must find a valid order exactly if one exists. */
 class SearchProperties {
     private static final int MOST_STEPS = 7;
 
     @Property
-    void it_decides_like_a_search_through_all_orders(@ForAll long seed) {
+    void the_result_equals_that_of_a_search_through_all_orders(@ForAll long seed) {
         List<Step> steps = steps(new Random(seed));
 
         boolean explained = new Search(steps, Search.MOST_STATES).run() instanceof Search.Result.Explained;

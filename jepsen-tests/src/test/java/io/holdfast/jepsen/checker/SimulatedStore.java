@@ -14,9 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 
-/**
- * A store of one lock with a simulated clock, and clients whose calls take random time on the way. Right unless told otherwise; then it says what it did.
- */
+/** A store with one lock, a simulated clock, and clients whose calls have random delays. It is correct unless a fault is configured; then it counts the effects of the fault. */
 final class SimulatedStore {
     /** What the store does wrong. */
     enum Fault {
@@ -40,7 +38,7 @@ final class SimulatedStore {
     private long lastToken = 1_000;
     private int wrongs;
 
-    // The hold at the moment; nobody's if it has expired or the client is 0.
+    // The current hold. There is none if it has expired or the client is 0.
     private int holder;
     private long token;
     private long expiresAt;

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** A history, told line by line in milliseconds. Every TTL is 1 s, every client allows 1 % of drift. */
+/** Builds a history line by line, with times in milliseconds. Every TTL is 1 s, every client allows 1 % of drift. */
 final class Story {
     static final String LOCK = "orders/42";
     private static final long MS = 1_000_000;
@@ -22,13 +22,13 @@ final class Story {
     private String lock = LOCK;
     private RecordedMode mode = RecordedMode.EXCLUSIVE;
 
-    /** From here on it is about that lock. */
+    /** The following operations use the given lock. */
     Story on(String next) {
         lock = next;
         return this;
     }
 
-    /** From here on locks are asked for in that mode. */
+    /** The following acquires use the given mode. */
     Story as(RecordedMode next) {
         mode = next;
         return this;
@@ -39,7 +39,7 @@ final class Story {
         return grantedAfterWaiting(client, token, from, from, to);
     }
 
-    /** A lock is granted after a wait; the last ask was sent at that time. */
+    /** A lock is granted after a wait; the last request was sent at the given time. */
     Story grantedAfterWaiting(String client, long token, long from, long sent, long to) {
         return add(client, Action.ACQUIRE, from, to, Answer.YES, lease(token, sent), 0);
     }
@@ -54,7 +54,7 @@ final class Story {
         return refused(client, from, to, "HELD");
     }
 
-    /** A wait ends, since the client would wait no longer. */
+    /** A wait times out. */
     Story timedOut(String client, long from, long to) {
         return refused(client, from, to, "TIMED_OUT");
     }
@@ -66,7 +66,7 @@ final class Story {
         return this;
     }
 
-    /** A look shows these holders. */
+    /** A query returns these holders. */
     Story saw(String client, long from, long to, Long... tokens) {
         RecordedCall call = new RecordedCall(client, Action.READ, lock, mode, 0);
         return add(call, from, to, Answer.YES, Optional.empty(), List.of(tokens));

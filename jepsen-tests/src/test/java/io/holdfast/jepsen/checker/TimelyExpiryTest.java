@@ -19,7 +19,7 @@ class TimelyExpiryTest {
     /** Somebody else is served every 200 ms. */
     private static final long[] ALWAYS = served(200);
 
-    /** A's lease runs out while B waits, and B gets the lock so much later. */
+    /** The lease of A expires while B waits, and B gets the lock after the given delay. */
     private static Verdict judge(long lateMillis, List<InjectedFault> faults, long... servedAt) {
         return judge(story(), lateMillis, faults, servedAt);
     }
@@ -43,14 +43,14 @@ class TimelyExpiryTest {
     }
 
     @Test
-    void a_lock_that_passes_on_soon_is_right() {
+    void a_prompt_handover_is_correct() {
         Verdict verdict = judge(100, List.of());
         assertThat(verdict.operations()).isEqualTo(1);
         assertThat(verdict.problems()).isEmpty();
     }
 
     @Test
-    void a_lock_that_passes_on_seconds_later_though_others_are_served_is_wrong() {
+    void a_handover_that_is_seconds_late_while_others_are_served_is_wrong() {
         assertThat(judge(3_000, List.of(), ALWAYS).problems())
                 .singleElement()
                 .asString()
@@ -58,7 +58,7 @@ class TimelyExpiryTest {
     }
 
     @Test
-    void where_others_are_served_seldom_too_the_machine_is_busy() {
+    void a_late_handover_is_accepted_if_other_clients_are_also_served_slowly() {
         assertThat(judge(3_000, List.of(), served(800)).problems()).isEmpty();
         assertThat(judge(3_500, List.of(), served(800)).problems()).hasSize(1);
     }
@@ -72,7 +72,7 @@ class TimelyExpiryTest {
     }
 
     @Test
-    void lease_time_stands_still_while_nobody_leads() {
+    void lease_time_stops_while_there_is_no_leader() {
         assertThat(judge(8_000, List.of(), 6_000, 6_900, 9_600, 15_000).operations())
                 .isZero();
         InjectedFault fault = new InjectedFault("leader-kill", "killed n1", 2_000 * MS, 3_000 * MS, "it was away");

@@ -45,7 +45,7 @@ class RunHistoryTest {
     }
 
     @Test
-    void a_line_that_is_no_operation_is_refused() throws IOException {
+    void a_line_that_is_not_an_operation_is_refused() throws IOException {
         Path file = folder.resolve("history.jsonl");
         Files.write(file, List.of("{\"id\":\"1\",\"client\":\"A\""));
         assertThatThrownBy(() -> RunHistory.read(file)).isInstanceOf(IllegalArgumentException.class);

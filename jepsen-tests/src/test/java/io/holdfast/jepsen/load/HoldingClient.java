@@ -25,7 +25,7 @@ public final class HoldingClient implements AutoCloseable, LeaseListener {
         this.keepAlive = client.keepAlive(grant, this);
     }
 
-    /** {@return the keeper of a lock that is free} */
+    /** {@return a client that has acquired the given free lock} */
     public static HoldingClient of(HoldfastClient client, String lock, Duration ttl) throws InterruptedException {
         Acquisition acquisition = client.acquire(LockRequest.of(lock).withTtl(ttl));
         if (acquisition instanceof Acquisition.Granted granted) {
@@ -55,7 +55,7 @@ public final class HoldingClient implements AutoCloseable, LeaseListener {
         keepAlive.close();
     }
 
-    /** Stops renewing and gives the lock back, which must still be there. */
+    /** Stops renewing and releases the lock, which must still be held. */
     public void release() throws InterruptedException {
         keepAlive.close();
         ReleaseResult result = client.release(grant);

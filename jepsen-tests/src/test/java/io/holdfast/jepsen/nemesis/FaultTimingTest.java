@@ -12,13 +12,13 @@ class FaultTimingTest {
     private static final List<String> NAMES = List.of("leader-kill", "partition-halves");
 
     @Test
-    void a_seed_repeats_the_plan_and_another_makes_another() {
+    void the_same_seed_gives_the_same_plan_and_another_seed_a_different_one() {
         assertThat(FaultTiming.plan(NAMES, TIME, 1)).isEqualTo(FaultTiming.plan(NAMES, TIME, 1));
         assertThat(FaultTiming.plan(NAMES, TIME, 1)).isNotEqualTo(FaultTiming.plan(NAMES, TIME, 2));
     }
 
     @Test
-    void every_nemesis_strikes_again_and_again_until_the_end_and_not_beyond() {
+    void every_nemesis_causes_faults_repeatedly_until_the_end_and_not_afterwards() {
         List<FaultTiming> plan = FaultTiming.plan(NAMES, TIME, 3);
 
         assertThat(plan).extracting(FaultTiming::nemesis).containsAll(NAMES);
@@ -27,7 +27,7 @@ class FaultTimingTest {
     }
 
     @Test
-    void a_stalled_disk_stands_still_for_1_to_30_seconds() {
+    void a_disk_stall_lasts_1_to_30_seconds() {
         List<FaultTiming> stalls = FaultTiming.plan(List.of("disk-stall"), Duration.ofHours(1), 5);
 
         assertThat(stalls).allMatch(it -> it.lastsMillis() < 30_000);

@@ -15,11 +15,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The network between two hosts, one of which is this JVM; the other sends back what it hears. */
+/** Tests the network between two hosts. One is this JVM; the other echoes what it receives. */
 class ProxyNetworkTest {
     private static final NetworkPath THERE = new NetworkPath("harness", "n1");
 
-    /** So long nothing must come. */
+    /** No data may arrive during this time. */
     private static final int SILENCE_MILLIS = 200;
 
     private static final int PATIENCE_MILLIS = 20_000;
@@ -45,7 +45,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void what_is_sent_while_a_way_is_cut_arrives_when_it_is_open_again() throws IOException {
+    void data_sent_while_a_direction_is_blocked_arrives_when_it_is_open_again() throws IOException {
         network.set(THERE, PathConditions.CUT);
         assertSilent(2);
         network.clear();
@@ -55,7 +55,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void one_way_may_be_cut_and_the_other_open() throws IOException {
+    void one_direction_can_be_blocked_while_the_other_is_open() throws IOException {
         network.set(THERE.back(), PathConditions.CUT);
         assertSilent(3);
 
@@ -64,7 +64,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void a_connection_that_is_opened_while_the_way_is_cut_is_silent_until_it_is_open() throws IOException {
+    void a_connection_opened_during_a_partition_is_silent_until_the_partition_ends() throws IOException {
         network.set(THERE, PathConditions.CUT);
         client.close();
         client = opened();
@@ -75,14 +75,14 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void other_hosts_do_not_feel_it() throws IOException {
+    void other_hosts_are_not_affected() throws IOException {
         network.set(new NetworkPath("n2", "n1"), PathConditions.CUT);
 
         assertThat(echo(5)).isEqualTo(5);
     }
 
     @Test
-    void a_delay_holds_each_piece_both_ways() throws IOException {
+    void a_delay_applies_to_all_data_in_both_directions() throws IOException {
         Duration delay = Duration.ofMillis(50);
         network.set(THERE, PathConditions.delayed(delay));
         network.set(THERE.back(), PathConditions.delayed(delay));
@@ -93,7 +93,7 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void a_reset_is_heard_at_once() {
+    void a_reset_is_noticed_at_once() {
         network.reset(THERE);
 
         assertThatThrownBy(() -> echo(7)).isInstanceOf(SocketException.class);
@@ -121,8 +121,8 @@ class ProxyNetworkTest {
     }
 
     @Test
-    void who_connects_to_a_port_where_nobody_listens_is_turned_away() throws IOException {
-        listener.close(); // it may still take the connection that comes at the same moment
+    void a_connection_to_a_port_without_a_listener_is_refused() throws IOException {
+        listener.close(); // it may still accept the connection that comes at the same moment
 
         await().untilAsserted(() -> {
             client.close();

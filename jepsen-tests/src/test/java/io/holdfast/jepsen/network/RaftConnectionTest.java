@@ -56,7 +56,7 @@ class RaftConnectionTest {
     }
 
     @Test
-    void a_lost_reply_never_comes_and_the_next_does() throws IOException {
+    void a_lost_reply_never_arrives_but_the_next_one_does() throws IOException {
         disturb(Kind.LOST);
         ask(APPEND);
         peer.setSoTimeout(SILENCE_MILLIS);

@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Process control, on processes that cost nothing. */
+/** Tests process control with lightweight processes. */
 class NodeProcessTest {
     @TempDir
     Path folder;
@@ -59,7 +59,7 @@ class NodeProcessTest {
     }
 
     @Test
-    void a_terminated_node_may_end_in_its_own_way_and_says_how() {
+    void a_terminated_node_can_shut_down_and_reports_its_exit_code() {
         try (NodeProcess node = node("trap 'echo bye; exit 7' TERM; echo up; while :; do sleep 0.05; done")) {
             node.start();
             await().until(() -> node.logTail(1).equals("up"));

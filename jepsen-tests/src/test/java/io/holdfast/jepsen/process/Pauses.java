@@ -15,9 +15,7 @@ import net.bytebuddy.agent.builder.AgentBuilder;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.dynamic.scaffold.TypeValidation;
 
-/**
- * Makes a node linger, for a random while, before and after each step in which it writes, moves or deletes the files of a snapshot or of the log, so that a kill at a random moment meets each of them. The node's own code knows nothing of it: this is an agent of its JVM.
- */
+/** Pauses a node for a random time before and after each step that writes, moves or deletes snapshot or log files, so that a kill at a random moment can hit each step. This is a JVM agent, so the code of the node is unchanged. */
 public final class Pauses {
     /** What a node prints when a class of {@link #STEPS} has its pauses. */
     public static final String NOTICE = "[Byte Buddy] TRANSFORM ";
@@ -42,7 +40,7 @@ public final class Pauses {
     /**
      * Adds the pauses to a node.
      *
-     * @param java how the node is started without
+     * @param java how the node is started without pauses
      * @param folder an existing folder, for the agent
      * @param longest no pause is longer; most are shorter
      * @return how it is started with them
@@ -56,7 +54,7 @@ public final class Pauses {
     }
 
     /**
-     * The agent's beginning: called by the JVM of a node, before its own.
+     * Starts the agent. The JVM of a node calls this before the main method.
      *
      * @param arguments none
      * @param instrumentation changes classes when they are loaded
@@ -74,7 +72,7 @@ public final class Pauses {
         agent.installOn(instrumentation);
     }
 
-    /** Its methods' bodies are copied into those of {@link #STEPS}, so they know nothing but the JDK. */
+    /** The bodies of these methods are copied into the methods of {@link #STEPS}, so they may use only the JDK. */
     static final class Pause {
         private Pause() {}
 

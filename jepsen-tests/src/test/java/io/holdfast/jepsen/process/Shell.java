@@ -13,7 +13,7 @@ public final class Shell {
     private final JavaCommand java;
 
     /**
-     * Sits down.
+     * Creates a shell.
      *
      * @param java how the command is started; it logs nothing, as with the launcher
      */
@@ -28,11 +28,11 @@ public final class Shell {
      *
      * @param line what was typed
      * @param code its exit code
-     * @param out its result
-     * @param err what else it said
+     * @param out its standard output
+     * @param err its standard error
      */
     public record Ended(String line, int code, String out, String err) {
-        /** {@return this, which must have ended well} */
+        /** {@return this command, which must have succeeded} */
         public Ended orFail() {
             if (code != 0) {
                 throw new AssertionError(this);
@@ -57,7 +57,7 @@ public final class Shell {
         try {
             Process process = new ProcessBuilder(line).start();
             process.getOutputStream().close();
-            // What a command says fits into a pipe.
+            // The output of a command fits into the buffer of a pipe.
             int code = process.waitFor();
             return new Ended(
                     Arrays.stream(arguments).collect(Collectors.joining(" ", "holdfast ", "")),

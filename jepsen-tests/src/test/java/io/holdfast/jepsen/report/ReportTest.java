@@ -18,13 +18,13 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page is whole, and no text in a history can break out of it. */
+/** Checks that the report page is self-contained, and that text from a history is escaped. */
 class ReportTest {
     @TempDir
     Path folder;
 
     @Test
-    void the_page_needs_nothing_else_and_shows_what_convicts() throws IOException {
+    void the_page_is_self_contained_and_shows_the_violation() throws IOException {
         RecordedCall call = new RecordedCall("<b>", Action.READ, "</script>", RecordedMode.EXCLUSIVE, 0);
         Operation look = new Operation(1, call, 1, 2, Answer.YES, Optional.empty(), List.of(7L), "");
         Evidence evidence = Evidence.of(new RunHistory(List.of(look)));

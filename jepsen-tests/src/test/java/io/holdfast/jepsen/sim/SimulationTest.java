@@ -14,16 +14,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The simulation itself: it blames nobody who is right, finds whoever is wrong, and says the same each time. */
+/** Checks that the simulation accepts a correct store, detects planted faults, and is deterministic. */
 class SimulationTest {
     private static final int SEEDS = 40;
 
-    /** Most seeds in which a planted fault must show. */
+    /** The maximum number of seeds that may be needed to detect a planted fault. */
     private static final int BUDGET = 1_000;
 
     /** A simulation in which little happens would find nothing wrong either. */
     @Test
-    void the_store_breaks_no_rule_though_clients_see_a_bit_of_everything() {
+    void the_store_breaks_no_rule_while_clients_see_every_kind_of_outcome() {
         List<Result> results = LongStream.rangeClosed(1, SEEDS)
                 .mapToObj(seed -> Simulation.run(SimulationPlan.of(seed), false))
                 .toList();
@@ -46,7 +46,7 @@ class SimulationTest {
     }
 
     @Test
-    void a_run_ends_when_there_were_enough_or_time_is_over() throws InterruptedException {
+    void a_run_ends_after_enough_simulations_or_at_its_time_limit() throws InterruptedException {
         var enough = SimulationRun.run(new SimulationRun.Order(1, 5, Duration.ofMinutes(5), 2), tally -> {});
         assertThat(enough.tally().histories()).isEqualTo(5);
         assertThat(enough.story()).isEmpty();
@@ -56,7 +56,7 @@ class SimulationTest {
     }
 
     @Test
-    void a_plan_comes_to_the_same_story_every_time_also_by_its_name() {
+    void a_plan_always_gives_the_same_history_also_when_it_is_selected_by_name() {
         for (long seed = 1; seed <= 5; seed++) {
             SimulationPlan plan =
                     SimulationPlan.of(seed).withClients(List.of(1, 2)).withLength(5_000_000_000L);
@@ -75,7 +75,7 @@ class SimulationTest {
     }
 
     @Test
-    void a_broken_rule_is_told_as_a_short_story() {
+    void a_violation_is_reported_with_a_short_history() {
         List<String> story = found(PlantedFault.RELEASES_FOR_ANYBODY, 2, true);
 
         assertThat(story).hasSizeLessThan(60);

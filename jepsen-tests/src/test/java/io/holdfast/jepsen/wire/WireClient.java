@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** Acquires and releases by hand, as the public API says it is done. What fails for want of a leader is sent again as it is, which has one effect. Safe for use by many threads. */
+/** Acquires and releases locks directly through the public API. If a request fails because there is no leader, it is retried unchanged and takes effect once. Thread safe. */
 public final class WireClient {
     /** For one call that does not block. */
     private static final Duration CALL = Duration.ofSeconds(5);
@@ -31,7 +31,7 @@ public final class WireClient {
     private final Supplier<WireConnection> node;
     private final Duration patience;
 
-    /** The latest lease time that a node has told: one that was restarted a moment ago may tell an old one. */
+    /** The latest lease time that a node has reported. A node that has just restarted may report an old one. */
     private final AtomicLong leaseTime = new AtomicLong();
 
     /**
@@ -44,10 +44,10 @@ public final class WireClient {
     }
 
     /**
-     * The same, for callers who have other nodes to ask.
+     * Creates a client for callers that can also try other nodes.
      *
-     * @param node see there
-     * @param patience how long a call is repeated that nobody can carry out
+     * @param node where to send the next call
+     * @param patience how long a call is retried while no node can execute it
      */
     public WireClient(Supplier<WireConnection> node, Duration patience) {
         this.node = node;
@@ -65,7 +65,7 @@ public final class WireClient {
                 .build();
     }
 
-    /** {@return a new tag, issued at the latest lease time that a node has told} */
+    /** {@return a new tag, issued at the latest lease time that a node has reported} */
     public RequestTag tag() {
         long told = again(() -> node.get().status().orElseThrow(Status.UNAVAILABLE::asRuntimeException))
                 .getLeaseTime();
@@ -78,7 +78,7 @@ public final class WireClient {
     }
 
     /**
-     * Asks until there is an answer other than 'waiting'.
+     * Retries until there is an answer other than 'waiting'.
      *
      * @return the grant, or empty if it was not granted
      */
@@ -109,7 +109,7 @@ public final class WireClient {
         return acquire(request).orElseThrow(() -> new IllegalStateException("not granted: " + request.getName()));
     }
 
-    /** {@return the answer to one ask} */
+    /** {@return the answer to one acquire request} */
     public AcquireResponse send(AcquireRequest request) {
         return again(() -> once(request));
     }
@@ -154,7 +154,7 @@ public final class WireClient {
         return answer.hasLock() ? Optional.of(answer.getLock()) : Optional.empty();
     }
 
-    /** {@return the answer of a call that is repeated while nobody can carry it out} */
+    /** {@return the answer of a call that is retried while no node can execute it} */
     private <T> T again(Supplier<T> call) {
         long deadline = System.nanoTime() + patience.toNanos();
         while (true) {

@@ -4,11 +4,11 @@ import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.Hold;
 
 /**
- * A lock that was acquired by hand.
+ * A lock that was acquired without the client library.
  *
- * @param request what was asked, and can be sent again
- * @param hold what was answered
- * @param sentNanos when the last ask was sent, by {@link System#nanoTime()}
+ * @param request the request, which can be sent again
+ * @param hold the granted hold
+ * @param sentNanos when the last request was sent, by {@link System#nanoTime()}
  * @param answeredNanos when it was answered
  */
 public record WireGrant(AcquireRequest request, Hold hold, long sentNanos, long answeredNanos) {

@@ -54,7 +54,7 @@ class RecentIdsProperties {
     private long lastOrdinal;
 
     @Property(tries = 200)
-    void it_behaves_like_a_map_that_keeps_insertion_order(@ForAll("stretches") List<Stretch> stretches) {
+    void the_table_behaves_like_a_map_that_keeps_insertion_order(@ForAll("stretches") List<Stretch> stretches) {
         stretches.forEach(this::apply);
 
         assertThat(ring.size()).isEqualTo(map.size());

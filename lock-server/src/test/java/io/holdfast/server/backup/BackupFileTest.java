@@ -54,7 +54,7 @@ class BackupFileTest {
     }
 
     @Test
-    void what_is_written_is_read_again() throws IOException {
+    void a_written_backup_can_be_read_back() throws IOException {
         Path unpacked = Files.createDirectory(folder.resolve("unpacked"));
 
         assertThat(BackupReader.verify(file)).isEqualTo(manifest);
@@ -112,13 +112,13 @@ class BackupFileTest {
     }
 
     @Test
-    void what_is_no_file_at_all_is_refused() {
+    void a_path_that_is_not_a_file_is_refused() {
         assertRefused(folder, "is not a file that can be read");
         assertRefused(folder.resolve("absent.zip"), "is not a file that can be read");
     }
 
     @Test
-    void a_zip_that_is_no_backup_is_refused() throws IOException {
+    void a_zip_that_is_not_a_backup_is_refused() throws IOException {
         Map<String, byte[]> entries = new LinkedHashMap<>();
         entries.put("readme.txt", "hello".getBytes(UTF_8));
         assertRefused(zip(entries), "is not a backup of Holdfast: its first entry is not manifest.json");
@@ -129,7 +129,7 @@ class BackupFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"0", "2", "99", "\"2\""})
-    void a_format_that_this_version_does_not_know_is_refused_with_both(String format) throws IOException {
+    void an_unknown_format_is_refused_with_both_versions_in_the_message(String format) throws IOException {
         Path other = zipWith(text -> text.replace("\"format\" : 1,", "\"format\" : " + format + ", \"new\": [],"));
 
         assertRefused(
@@ -165,7 +165,7 @@ class BackupFileTest {
                 "\"name\" : \"CURRENT\",    | | does not contain the field name",
                 "\"CURRENT\"                | \"empty.log\" | names the file empty.log twice",
             })
-    void a_manifest_that_says_something_else_than_it_should_is_refused(String right, String wrong, String problem)
+    void a_manifest_with_invalid_content_is_refused(String right, String wrong, String problem)
             throws IOException {
         assertRefused(zipWith(text -> text.replace(right, Objects.requireNonNullElse(wrong, ""))), problem);
     }
@@ -181,7 +181,7 @@ class BackupFileTest {
     }
 
     @Test
-    void an_entry_beside_those_of_the_manifest_is_refused() throws IOException {
+    void an_entry_that_is_not_in_the_manifest_is_refused() throws IOException {
         assertRefused(
                 spoilt(it -> it.put("snapshot/more.sst", new byte[0])),
                 "contains the entry \"snapshot/more.sst\", which its");
@@ -218,7 +218,7 @@ class BackupFileTest {
     }
 
     @Test
-    void files_that_are_there_are_not_written_over() throws IOException {
+    void existing_files_are_not_overwritten() throws IOException {
         Path taken = Files.createDirectory(folder.resolve("taken"));
         Files.writeString(taken.resolve("CURRENT"), "mine", UTF_8);
 
@@ -228,7 +228,7 @@ class BackupFileTest {
     }
 
     @Test
-    void a_file_that_changed_since_it_was_looked_at_is_not_backed_up() throws IOException {
+    void a_file_that_changed_after_it_was_inspected_is_not_backed_up() throws IOException {
         Files.writeString(snapshot.resolve("CURRENT"), "MANIFEST-000006, and more\n", UTF_8);
 
         assertThatThrownBy(() -> written(manifest))

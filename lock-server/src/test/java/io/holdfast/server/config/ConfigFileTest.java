@@ -34,7 +34,7 @@ class ConfigFileTest {
     Path folder;
 
     @Test
-    void what_is_not_said_has_its_default() throws Exception {
+    void a_missing_key_has_its_default() throws Exception {
         ServerConfig config = load(MINIMAL);
 
         assertThat(config.cluster()).isEqualTo("test");
@@ -222,7 +222,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void what_cannot_be_seen_in_a_file_is_named() throws Exception {
+    void invisible_characters_in_a_file_are_named() throws Exception {
         assertThat(problems(MINIMAL.replace("  - id: n2", "\t- id: n2")))
                 .singleElement()
                 .asString()
@@ -245,7 +245,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void all_problems_are_told_at_once_in_the_order_of_the_file() throws IOException {
+    void all_problems_are_reported_together_in_the_order_of_the_file() throws IOException {
         String text = MINIMAL.replace("cluster: test", "cluster: '!'").replace("127.0.0.1:7402", "x")
                 + "tick: {max-interval: never}\nwhat: ever\n";
 
@@ -259,7 +259,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void a_problem_reads_as_a_compiler_writes_it() throws IOException {
+    void a_problem_is_formatted_like_a_compiler_error() throws IOException {
         assertThat(problems(MINIMAL + "what: ever\n"))
                 .first()
                 .hasToString(folder.resolve("holdfast.yaml")
@@ -283,7 +283,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void a_file_that_is_no_configuration_is_refused_in_one_line() throws IOException {
+    void a_file_that_is_not_a_configuration_is_refused_in_one_line() throws IOException {
         assertThat(problems("")).singleElement().asString().endsWith("holdfast.yaml: the file is empty");
         assertThat(problems("- a\n")).singleElement().asString().endsWith(":1: the file must contain keys with values");
         assertThat(problems("a: [\n")).singleElement().asString().contains("not YAML: ");
@@ -312,7 +312,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void what_is_written_for_a_node_is_read_again() throws Exception {
+    void the_configuration_written_for_a_node_can_be_read_back() throws Exception {
         List<MemberConfig> members = List.of(
                 new MemberConfig("n1", new HostPort("127.0.0.1", 7401), new HostPort("127.0.0.1", 7411)),
                 new MemberConfig("n2", new HostPort("::1", 7402), new HostPort("::1", 7412)));

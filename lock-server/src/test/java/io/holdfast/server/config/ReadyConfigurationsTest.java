@@ -42,7 +42,7 @@ class ReadyConfigurationsTest {
             "2s");
 
     @Test
-    void the_reference_says_nothing_but_defaults(@TempDir Path folder) throws Exception {
+    void the_reference_contains_only_defaults(@TempDir Path folder) throws Exception {
         ServerConfig config = ConfigFile.load(CONFIG.resolve("holdfast.yaml"));
         Path minimal = folder.resolve("minimal.yaml");
         Files.writeString(minimal, ConfigText.of(config.cluster(), "n1", config.data(), config.members()));
@@ -52,7 +52,7 @@ class ReadyConfigurationsTest {
 
     /** If this fails after a change in {@link ConfigKeys}, copy {@code lock-server/target/holdfast.yaml} to {@code config}. */
     @Test
-    void the_reference_is_what_the_keys_declare() throws Exception {
+    void the_reference_matches_the_declared_keys() throws Exception {
         String expected = reference();
         Files.writeString(Path.of("target", "holdfast.yaml"), expected);
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How a backup comes to its client. */
+/** Tests how a backup is sent to a client. */
 class BackupSenderTest {
     private static final int FILE_BYTES = 5 << 20;
 
@@ -39,7 +39,7 @@ class BackupSenderTest {
     @BeforeEach
     void fill() throws IOException {
         Path files = Files.createDirectory(folder.resolve("files"));
-        byte[] noise = new byte[FILE_BYTES]; // does not compress: what is sent is as large
+        byte[] noise = new byte[FILE_BYTES]; // incompressible, so the sent data is as large
         new Random(7).nextBytes(noise);
         Files.write(files.resolve("000012.sst"), noise);
         Files.writeString(files.resolve("CURRENT"), "MANIFEST-000005", UTF_8);
@@ -57,7 +57,7 @@ class BackupSenderTest {
     }
 
     @Test
-    void a_backup_comes_as_facts_then_bytes_then_their_checksum() throws IOException {
+    void a_backup_is_sent_as_facts_then_bytes_then_their_checksum() throws IOException {
         List<BackupResponse> parts = new ArrayList<>();
         backup().forEachRemaining(parts::add);
 
@@ -83,7 +83,7 @@ class BackupSenderTest {
     }
 
     @Test
-    void a_client_that_is_slow_is_not_flooded_and_one_that_hangs_up_lets_go_of_the_snapshot() {
+    void a_slow_client_is_not_flooded_and_a_disconnect_releases_the_snapshot() {
         Iterator<BackupResponse> first = backup();
         Iterator<BackupResponse> second = backup();
         assertThat(first.next().hasFacts()).isTrue();
@@ -100,7 +100,7 @@ class BackupSenderTest {
     }
 
     @Test
-    void a_backup_ends_with_the_door() throws InterruptedException {
+    void a_backup_ends_when_the_door_closes() throws InterruptedException {
         Iterator<BackupResponse> backup = backup();
         assertThat(backup.next().hasFacts()).isTrue();
 
@@ -113,7 +113,7 @@ class BackupSenderTest {
     }
 
     @Test
-    void a_disk_that_fails_is_told() {
+    void a_disk_failure_is_reported() {
         door.operations.backupFailure = new IOException("cannot link /data/000012.sst: no space left");
 
         StatusRuntimeException failure = catchThrowableOfType(StatusRuntimeException.class, () -> backup().next());
@@ -124,7 +124,7 @@ class BackupSenderTest {
     }
 
     @Test
-    void a_file_that_is_not_what_the_manifest_says_never_ends_as_a_backup() throws IOException {
+    void a_backup_never_completes_if_a_file_differs_from_the_manifest() throws IOException {
         Files.writeString(folder.resolve("files").resolve("CURRENT"), "MANIFEST-000006!", UTF_8);
         List<BackupResponse> parts = new ArrayList<>();
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a client may not send, and what it hears. */
+/** Tests invalid requests and the errors that the client receives. */
 class BadInputTest {
     private static final String ID_LIMIT = "it must be 16 random bytes";
 
@@ -46,7 +46,7 @@ class BadInputTest {
 
     @AfterEach
     void close() {
-        assertThat(door.store.commands).as("what is not sound goes no further").isEmpty();
+        assertThat(door.store.commands).as("an invalid request does not reach the store").isEmpty();
         door.close();
     }
 
@@ -106,7 +106,7 @@ class BadInputTest {
 
     @ParameterizedTest
     @ValueSource(longs = {-2, 31_536_000_001L, Long.MAX_VALUE, Long.MIN_VALUE})
-    void a_wait_is_none_or_for_ever_or_up_to_a_year(long millis) {
+    void a_wait_is_zero_or_unlimited_or_up_to_a_year(long millis) {
         assertRefused(
                 it -> it.setWaitMs(millis), "wait_ms", "wait_ms is " + millis + " ms; it must be 0 (do not wait)");
     }
@@ -164,7 +164,7 @@ class BadInputTest {
     }
 
     @Test
-    void every_other_request_is_checked_alike() {
+    void every_other_request_is_checked_in_the_same_way() {
         assertRefused(() -> door.locks().renew(renew().setOwnerId("").build()), "owner_id", "owner_id is empty");
         assertRefused(() -> door.locks().renew(renew().setName("").build()), "name", "name is empty");
         assertRefused(() -> door.locks().release(ReleaseRequest.getDefaultInstance()), "owner", "owner is missing");
@@ -235,7 +235,7 @@ class BadInputTest {
     }
 
     @Test
-    void all_that_is_wrong_is_told_at_once_and_fits_into_a_header() {
+    void all_violations_are_reported_together_and_fit_into_a_header() {
         StatusRuntimeException failure = catchThrowableOfType(
                 StatusRuntimeException.class,
                 () -> door.locks()
@@ -278,7 +278,7 @@ class BadInputTest {
     }
 
     @Test
-    void bytes_that_are_no_request_are_refused() {
+    void bytes_that_are_not_a_request_are_refused() {
         assertRefused(
                 () -> send(LockServiceGrpc.getAcquireMethod(), "hello".getBytes(StandardCharsets.UTF_8)),
                 "request",
@@ -290,7 +290,7 @@ class BadInputTest {
     }
 
     @Test
-    void a_stream_that_was_ended_for_them_does_not_keep_the_door_from_closing() {
+    void a_stream_ended_by_invalid_bytes_does_not_keep_the_door_from_closing() {
         assertRefused(
                 () -> send(SessionServiceGrpc.getKeepAliveMethod(), "hello".getBytes(StandardCharsets.UTF_8)),
                 "request",
@@ -331,7 +331,7 @@ class BadInputTest {
     }
 
     @Test
-    void what_even_the_transport_refuses_is_refused_all_the_same() {
+    void a_request_that_the_transport_rejects_is_refused_too() {
         assertThat(catchThrowableOfType(
                                 StatusRuntimeException.class,
                                 () -> send(LockServiceGrpc.getAcquireMethod(), new byte[20 << 20]))

@@ -21,13 +21,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a client may not ask for, in modes, values and sets, and what it hears. */
+/** Tests invalid modes, values and sets, and the errors that the client receives. */
 class BadTermsTest {
     private final TestDoor door = TestDoor.leading();
 
     @AfterEach
     void close() {
-        assertThat(door.store.commands).as("what is not sound goes no further").isEmpty();
+        assertThat(door.store.commands).as("an invalid request does not reach the store").isEmpty();
         door.close();
     }
 
@@ -58,7 +58,7 @@ class BadTermsTest {
     }
 
     @Test
-    void a_mode_is_one_that_is_known() {
+    void an_unknown_mode_is_refused() {
         assertRefused(
                 it -> it.setModeValue(9), "terms.mode", "terms.mode is 9; it must be EXCLUSIVE, SHARED or SEMAPHORE");
     }
@@ -107,7 +107,7 @@ class BadTermsTest {
     }
 
     @Test
-    void what_else_a_set_says_is_checked_as_with_one_lock() {
+    void the_other_fields_of_a_set_are_checked_as_for_one_lock() {
         assertSetRefused(AcquireAllRequest.Builder::clearOwner, "owner", "owner is missing");
         assertSetRefused(AcquireAllRequest.Builder::clearTag, "tag", "tag is missing");
         assertSetRefused(it -> it.setTtlMs(99), "ttl_ms", "it must be 100 ms to 24 h");
@@ -117,7 +117,7 @@ class BadTermsTest {
     }
 
     @Test
-    void names_that_are_given_back_are_1_to_128_each_once() {
+    void a_release_has_1_to_128_different_names() {
         BadInputTest.assertRefused(
                 () -> door.locks().releaseAll(Requests.releaseAll("A").build()),
                 "names",
@@ -183,7 +183,7 @@ class BadTermsTest {
     }
 
     @Test
-    void a_lock_is_passed_on_to_a_sound_owner() {
+    void a_hand_off_needs_a_valid_owner() {
         assertHandOffRefused(HandOffRequest.Builder::clearTo, "to", "to is missing; it must be an id or a session_id");
         assertHandOffRefused(it -> it.setTo(Requests.owner("")), "to.id", "to.id is empty");
         assertHandOffRefused(it -> it.setTtlMs(99), "ttl_ms", "it must be 100 ms to 24 h");
@@ -203,7 +203,7 @@ class BadTermsTest {
     }
 
     @Test
-    void every_other_request_is_checked_alike() {
+    void every_other_request_is_checked_in_the_same_way() {
         BadInputTest.assertRefused(
                 () -> door.locks()
                         .release(Requests.release("a", "A").setPermits(-1).build()),

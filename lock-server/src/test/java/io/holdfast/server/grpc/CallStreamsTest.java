@@ -87,7 +87,7 @@ class CallStreamsTest {
     }
 
     @Test
-    void calls_that_come_together_are_each_answered() throws InvalidProtocolBufferException {
+    void concurrent_calls_are_each_answered() throws InvalidProtocolBufferException {
         calls.onNext(Calls.newBuilder()
                 .addCalls(acquire(1, asking("a")))
                 .addCalls(acquire(2, asking("b")))
@@ -97,7 +97,7 @@ class CallStreamsTest {
     }
 
     @Test
-    void a_refusal_is_the_same_as_for_a_call_that_comes_alone() throws InvalidProtocolBufferException {
+    void a_refusal_is_the_same_as_for_a_single_call() throws InvalidProtocolBufferException {
         AcquireRequest nameless = asking("");
         StatusRuntimeException alone = catchThrowableOfType(
                 StatusRuntimeException.class, () -> door.locks().acquire(nameless));
@@ -108,7 +108,7 @@ class CallStreamsTest {
     }
 
     @Test
-    void one_that_waits_holds_up_none_that_comes_later() throws InvalidProtocolBufferException {
+    void a_waiting_call_does_not_block_later_calls() throws InvalidProtocolBufferException {
         CompletableFuture<Answer<Outcome>> first = door.store.answerNextLater();
         calls.onNext(Calls.newBuilder().addCalls(acquire(1, asking("a"))).build());
         calls.onNext(Calls.newBuilder().addCalls(acquire(2, asking("b"))).build());
@@ -119,7 +119,7 @@ class CallStreamsTest {
     }
 
     @Test
-    void a_call_that_is_not_waited_for_any_more_is_not_answered() throws InvalidProtocolBufferException {
+    void a_cancelled_call_is_not_answered() throws InvalidProtocolBufferException {
         CompletableFuture<Answer<Outcome>> first = door.store.answerNextLater();
         calls.onNext(Calls.newBuilder().addCalls(acquire(1, asking("a"))).build());
         await().until(() -> door.store.commandCount() == 1);
@@ -135,7 +135,7 @@ class CallStreamsTest {
     }
 
     @Test
-    void a_call_that_the_node_does_not_know_is_told_so() throws InvalidProtocolBufferException {
+    void an_unknown_call_gets_an_error() throws InvalidProtocolBufferException {
         calls.onNext(Calls.newBuilder()
                 .addCalls(Calls.Call.newBuilder().setNumber(5).setMethod("holdfast.v9.Later/Call"))
                 .build());
@@ -155,7 +155,7 @@ class CallStreamsTest {
     }
 
     @Test
-    void two_calls_of_one_number_end_the_stream() {
+    void two_calls_with_the_same_number_end_the_stream() {
         CompletableFuture<Answer<Outcome>> unused = door.store.answerNextLater();
         calls.onNext(Calls.newBuilder()
                 .addCalls(acquire(1, asking("a")))

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** A cluster as the test wants one node to see it. Thread safe. */
+/** A node's view of the cluster, controlled by the test. Thread safe. */
 public final class FakeCluster implements Cluster {
     private final String nodeId;
     private final List<Member> members = new ArrayList<>();

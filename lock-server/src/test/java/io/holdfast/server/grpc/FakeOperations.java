@@ -16,12 +16,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Operations that only note what they are asked for, and answer as the test says. Thread safe. */
+/** Operations that only record their calls, and answer as the test defines. Thread safe. */
 final class FakeOperations implements Operations {
     final List<String> asked = Collections.synchronizedList(new ArrayList<>());
     final AtomicInteger pinned = new AtomicInteger();
 
-    /** What the next is answered. */
+    /** The answer to the next call. */
     volatile CompletableFuture<List<Cluster.Member>> members = CompletableFuture.completedFuture(List.of());
 
     volatile CompletableFuture<String> leader = CompletableFuture.completedFuture("n2");

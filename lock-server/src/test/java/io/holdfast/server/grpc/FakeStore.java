@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A store that remembers what it was asked. It answers as the test says, or else from a lock table of its own. Thread safe. */
+/** A store that records its requests. It answers as the test defines, or else from its own lock table. Thread safe. */
 public final class FakeStore implements ReplicatedStore {
     final List<Command> commands = new ArrayList<>();
     final List<Duration> blocks = new ArrayList<>();
@@ -37,14 +37,14 @@ public final class FakeStore implements ReplicatedStore {
         nextFailure = failure;
     }
 
-    /** Leaves the next question open. */
+    /** Leaves the next request unanswered. */
     public synchronized CompletableFuture<Answer<Outcome>> answerNextLater() {
         CompletableFuture<Answer<Outcome>> answer = new CompletableFuture<>();
         nextAnswer = answer;
         return answer;
     }
 
-    /** From now on it carries out what not every version knows. */
+    /** From now on, the store executes commands that older versions do not support. */
     synchronized void raiseFeatureLevel() {
         apply(List.of(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST)));
     }

@@ -84,7 +84,7 @@ class GrpcDoorTest {
     }
 
     @Test
-    void a_request_that_does_not_say_when_it_was_issued_was_issued_now() {
+    void a_request_without_an_issue_time_counts_as_issued_now() {
         door.store.passTo(123_456_789);
 
         acquire(it -> it);
@@ -96,7 +96,7 @@ class GrpcDoorTest {
     }
 
     @Test
-    void an_ask_blocks_for_a_third_of_the_ttl_at_most() {
+    void an_acquire_blocks_for_a_third_of_the_ttl_at_most() {
         assertThat(blockOf(it -> it.setWaitMs(60_000).setTtlMs(9_000))).isEqualTo(Duration.ofSeconds(3));
         assertThat(blockOf(it -> it.setWaitMs(60_000).setTtlMs(9_000).setBlockMs(500)))
                 .isEqualTo(Duration.ofMillis(500));
@@ -106,7 +106,7 @@ class GrpcDoorTest {
     }
 
     @Test
-    void an_ask_of_a_session_blocks_for_a_third_of_the_sessions_ttl() {
+    void an_acquire_of_a_session_blocks_for_a_third_of_the_sessions_ttl() {
         var unused = door.sessions()
                 .openSession(OpenSessionRequest.newBuilder()
                         .setSessionId(Requests.id(4))
@@ -129,7 +129,7 @@ class GrpcDoorTest {
     }
 
     @Test
-    void an_ask_is_answered_before_its_client_gives_up() {
+    void an_acquire_is_answered_before_its_client_gives_up() {
         var unused = door.locks()
                 .withDeadlineAfter(20, TimeUnit.SECONDS)
                 .acquire(Requests.acquire("a", "A")
@@ -225,7 +225,7 @@ class GrpcDoorTest {
     }
 
     @Test
-    void a_node_with_many_leases_is_not_held_up_for_a_digest() {
+    void a_node_with_many_leases_is_not_blocked_by_a_digest() {
         for (int i = 0; i < ClusterEndpoint.MAX_DIGEST_LEASES; i++) {
             open(i);
         }
@@ -243,7 +243,7 @@ class GrpcDoorTest {
     }
 
     @Test
-    void the_status_tells_node_leader_members_and_state() {
+    void the_status_contains_node_leader_members_and_state() {
         acquire(it -> it);
 
         GetNodeStatusResponse status = door.status()
@@ -269,7 +269,7 @@ class GrpcDoorTest {
     }
 
     @Test
-    void a_node_without_a_part_in_the_cluster_says_what_it_waits_for() {
+    void a_node_that_is_not_a_member_yet_says_what_it_waits_for() {
         assertThat(door.status()
                         .getNodeStatus(GetNodeStatusRequest.getDefaultInstance())
                         .getWaiting())
@@ -283,7 +283,7 @@ class GrpcDoorTest {
     }
 
     @Test
-    void health_is_told_as_the_node_says() {
+    void the_health_service_reports_the_health_of_the_node() {
         assertThat(health("")).isEqualTo(ServingStatus.NOT_SERVING);
         door.door.setServing(true);
         assertThat(health("")).isEqualTo(ServingStatus.SERVING);
@@ -299,7 +299,7 @@ class GrpcDoorTest {
     }
 
     @Test
-    void reflection_tells_the_services_and_their_files() throws Exception {
+    void reflection_lists_the_services_and_their_files() throws Exception {
         ServerReflectionResponse services = reflect(it -> it.setListServices(""));
         ServerReflectionResponse file = reflect(it -> it.setFileContainingSymbol("holdfast.v1.LockService"));
 
@@ -337,13 +337,13 @@ class GrpcDoorTest {
     }
 
     @Test
-    void a_port_in_use_is_told() {
+    void a_port_in_use_is_reported() {
         assertThatThrownBy(() -> new TestDoor("n2", TestDoor.CONFIG, door.door.port()))
                 .hasRootCauseInstanceOf(BindException.class);
     }
 
     @Test
-    void more_connections_than_allowed_are_closed_and_the_others_go_on() {
+    void connections_above_the_limit_are_closed_and_the_others_continue_to_work() {
         GrpcConfig one = new GrpcConfig(1 << 20, 1, 10, Duration.ZERO, Duration.ofSeconds(1), 1_000, 10_000);
         try (TestDoor small = new TestDoor("n1", one, 0)) {
             var first = small.status().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
@@ -375,7 +375,7 @@ class GrpcDoorTest {
     }
 
     @Test
-    void a_door_that_closes_waits_for_the_answers_to_what_is_here() throws Exception {
+    void a_closing_door_waits_until_open_requests_are_answered() throws Exception {
         var open = door.store.answerNextLater();
         CompletableFuture<Void> answered =
                 CompletableFuture.runAsync(() -> acquire(it -> it), Thread::startVirtualThread);

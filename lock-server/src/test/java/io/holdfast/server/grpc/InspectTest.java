@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A closer look, as a client takes it; at a real lock table. */
+/** Tests the requests that inspect locks and sessions, with a real lock table. */
 class InspectTest {
     private final TestDoor door = TestDoor.leading();
 
@@ -47,7 +47,7 @@ class InspectTest {
     }
 
     @Test
-    void one_who_waits_is_told_its_place_and_who_is_ahead() {
+    void a_waiter_gets_its_position_and_the_owners_ahead_of_it() {
         hold("a", "A");
         for (String waiter : List.of("W1", "W2", "W3")) {
             var unused = door.locks()
@@ -75,7 +75,7 @@ class InspectTest {
     }
 
     @Test
-    void one_who_waits_for_a_set_is_told_the_others() {
+    void a_waiter_for_a_set_gets_the_other_locks_of_the_set() {
         hold("a", "A");
         var unused = door.locks()
                 .acquireAll(Requests.acquireAll("W", "a", "b").setWaitMs(-1).build());
@@ -133,7 +133,7 @@ class InspectTest {
     }
 
     @Test
-    void who_held_a_lock_is_told_by_log_index_and_by_time() {
+    void past_holders_are_reported_by_log_index_and_by_time() {
         door.store.passTo(1_000_000_000);
         Hold hold = hold("a", "A");
         door.store.passTo(3_000_000_000L);
@@ -155,7 +155,7 @@ class InspectTest {
     }
 
     @Test
-    void who_held_a_lock_is_told_by_wall_time_though_lease_time_stood_still() {
+    void past_holders_are_reported_by_wall_time_although_lease_time_was_stopped() {
         door.store.passToWallTime(1_000_000);
         hold("a", "A");
         door.store.passToWallTime(1_018_000);
@@ -181,7 +181,7 @@ class InspectTest {
     }
 
     @Test
-    void holders_at_a_wall_time_that_came_twice_are_marked_as_ambiguous() {
+    void holders_at_a_wall_time_that_occurred_twice_are_marked_as_ambiguous() {
         door.store.passToWallTime(1_000_000);
         hold("a", "A");
         door.store.passToWallTime(1_090_000);
@@ -203,7 +203,7 @@ class InspectTest {
     }
 
     @Test
-    void the_latest_events_of_a_lock_are_told_oldest_first() {
+    void the_latest_events_of_a_lock_are_returned_oldest_first() {
         Hold hold = hold("a", "A");
         hold("other", "B");
         var unused = door.locks().release(Requests.release("a", "A").build());
@@ -278,7 +278,7 @@ class InspectTest {
     }
 
     @Test
-    void what_is_not_sound_is_refused_by_field() {
+    void an_invalid_request_is_refused_by_field() {
         BadInputTest.assertRefused(
                 () -> past(it -> it.clearMoment()), "moment", "moment is missing; it must be a log_index");
         BadInputTest.assertRefused(() -> past(it -> it.setLogIndex(0)), "log_index", "log_index is 0; it must be 1 to");

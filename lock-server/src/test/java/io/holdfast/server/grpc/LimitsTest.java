@@ -28,7 +28,7 @@ class LimitsTest {
     }
 
     @Test
-    void all_that_the_core_has_are_listed_by_the_same_names() {
+    void all_limits_of_the_core_are_listed_with_the_same_names() {
         assertThat(door.status()
                         .listLimits(ListLimitsRequest.getDefaultInstance())
                         .getLimitsList())
@@ -39,7 +39,7 @@ class LimitsTest {
     }
 
     @Test
-    void what_is_set_holds_for_the_next_request() {
+    void a_changed_limit_applies_to_the_next_request() {
         assertThat(door.status().setLimit(set(Limit.Name.LOCKS, 1)).getMost()).isOne();
         var unused = door.locks().acquire(Requests.acquire("a", "A").build());
 
@@ -57,7 +57,7 @@ class LimitsTest {
     }
 
     @Test
-    void a_limit_that_there_is_not_and_a_number_out_of_range_are_refused_by_field() {
+    void an_unknown_limit_and_a_number_out_of_range_are_refused_by_field() {
         assertThat(refused(set(Limit.Name.NAME_UNSPECIFIED, 1))).isEqualTo("name is 0; it must be one of Limit.Name");
         assertThat(refused(set(Limit.Name.LOCKS_PER_SET, 129))).isEqualTo("most is 129; it must be 0 to 128");
         assertThat(refused(set(Limit.Name.LOCKS, -1))).isEqualTo("most is -1; it must be 0 to 100000000");

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Modes, values, pauses and tokens, as a client sees them; carried out by a real lock table. */
+/** Tests modes, values, lock-delays and tokens as a client sees them, with a real lock table. */
 class ModesTest {
     private static final Terms SHARED =
             Terms.newBuilder().setMode(Lock.Mode.SHARED).build();
@@ -59,7 +59,7 @@ class ModesTest {
     }
 
     @Test
-    void a_store_of_an_older_version_refuses_what_it_does_not_know() {
+    void a_store_of_an_older_version_refuses_unsupported_commands() {
         try (TestDoor old = TestDoor.leading()) {
             AcquireRequest shared = Requests.acquire("a", "A").setTerms(SHARED).build();
 
@@ -71,7 +71,7 @@ class ModesTest {
     }
 
     @Test
-    void terms_become_those_of_the_hold() {
+    void the_hold_has_the_requested_terms() {
         Terms terms = Requests.permits(2, 5)
                 .setValue("http://me:1")
                 .setLockDelayMs(250)
@@ -85,7 +85,7 @@ class ModesTest {
     }
 
     @Test
-    void a_lock_is_shown_in_its_mode_with_all_who_share_it() {
+    void a_lock_is_shown_with_its_mode_and_all_shared_holders() {
         acquire("a", "A", it -> it.setTerms(SHARED));
         acquire("a", "B", it -> it.setTerms(SHARED));
         acquire("a", "W", it -> it.setWaitMs(-1).setTerms(Terms.newBuilder().setLockDelayMs(7)));
@@ -118,7 +118,7 @@ class ModesTest {
     }
 
     @Test
-    void a_lock_that_a_pause_keeps_is_shown_without_a_mode() {
+    void a_lock_in_its_lock_delay_is_shown_without_a_mode() {
         acquire("a", "A", it -> it.setTtlMs(100).setTerms(Terms.newBuilder().setLockDelayMs(5_000)));
         door.store.passTo(1_000_000_000);
 
@@ -131,7 +131,7 @@ class ModesTest {
     }
 
     @Test
-    void who_holds_and_waits_is_shown_as_far_as_it_fits_into_an_answer() {
+    void holders_and_waiters_are_shown_as_far_as_they_fit_into_an_answer() {
         Terms long4k = SHARED.toBuilder().setValue("v".repeat(4_096)).build();
         for (int i = 0; i < 300; i++) {
             acquire("a", "A" + i, it -> it.setTerms(long4k));
@@ -168,7 +168,7 @@ class ModesTest {
     }
 
     @Test
-    void a_session_that_would_wait_for_itself_is_refused_with_the_circle_unless_it_wants_to() {
+    void a_deadlock_is_refused_with_its_cycle_unless_the_session_allows_it() {
         ByteString one = open();
         ByteString two = open();
         acquireIn(one, "a", 0);
@@ -216,7 +216,7 @@ class ModesTest {
     }
 
     @Test
-    void a_hold_is_converted_under_a_new_token_or_for_a_clear_reason_not() {
+    void a_conversion_gives_a_new_token_or_is_refused_with_a_clear_reason() {
         long exclusive = acquire("a", "A", it -> it).getGranted().getToken();
         Hold shared = convert("a", Lock.Mode.SHARED).getConverted();
         assertThat(shared.getTerms().getMode()).isEqualTo(Lock.Mode.SHARED);
@@ -248,7 +248,7 @@ class ModesTest {
     }
 
     @Test
-    void permits_are_given_back_in_part() {
+    void some_permits_can_be_released() {
         long token = acquire("s", "A", it -> it.setTerms(Requests.permits(3, 5)))
                 .getGranted()
                 .getToken();
@@ -319,7 +319,7 @@ class ModesTest {
     }
 
     @Test
-    void a_lock_is_passed_on_or_for_a_clear_reason_not() {
+    void a_hand_off_succeeds_or_is_refused_with_a_clear_reason() {
         long token = acquire("a", "A", it -> it).getGranted().getToken();
         assertThat(handOff("A", Requests.owner("B")).getHandedOff().getToken()).isGreaterThan(token);
         assertThat(look("a").getHolders(0).getOwner().getId()).isEqualTo("B");
@@ -374,7 +374,7 @@ class ModesTest {
     }
 
     @Test
-    void renewing_keeps_the_terms_in_sight() {
+    void a_renewal_returns_the_terms_of_the_hold() {
         acquire("a", "A", it -> it.setTerms(SHARED));
 
         assertThat(door.locks()

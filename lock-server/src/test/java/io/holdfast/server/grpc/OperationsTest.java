@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What operators ask of a node, and through one node of another. */
+/** Tests the requests of operators, sent directly or forwarded by another node. */
 class OperationsTest {
     private static final GrpcConfig CONFIG =
             new GrpcConfig(1 << 20, 100, 1_000, Duration.ofSeconds(20), Duration.ofSeconds(20), 1_000, 10_000);
@@ -74,7 +74,7 @@ class OperationsTest {
 
         assertThat(add(follower, it -> it).stream().map(Member::getNodeId)).containsExactly("n1", "n4");
 
-        // Less what the way back may take.
+        // Minus the time reserved for the response.
         assertThat(leader.operations.asked).singleElement().asString().startsWith("add n4 h4:7401 h4:7411 within PT4M");
         assertThat(follower.operations.asked).isEmpty();
     }
@@ -104,7 +104,7 @@ class OperationsTest {
     }
 
     @Test
-    void a_leader_that_is_to_remove_itself_hands_over_and_the_next_one_removes_it() {
+    void a_leader_that_must_remove_itself_transfers_leadership_and_the_next_leader_removes_it() {
         leader.operations.members = CompletableFuture.failedFuture(
                 new NoAnswerException(NoAnswerException.Why.NOT_LEADER, "n1 has handed over"));
         follower.operations.members = CompletableFuture.completedFuture(FOUR);
@@ -161,7 +161,7 @@ class OperationsTest {
                 "n4, h:1, h:2, 3600001    | catch_up_ms | catch_up_ms is 3600001 ms; it must be 1000 to 3600000 ms",
                 "n4, h:1, h:2, -1         | catch_up_ms | catch_up_ms is -1 ms; it must be 1000 to 3600000 ms",
             })
-    void a_member_that_cannot_be_is_refused_by_the_node_asked(String request, String field, String message) {
+    void an_invalid_member_is_refused_by_the_node_that_receives_the_request(String request, String field, String message) {
         String[] parts = request.replace("''", "").split(", ?", -1);
         StatusRuntimeException failure = failure(() -> add(
                 follower,
@@ -176,7 +176,7 @@ class OperationsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"-n1", "n/1", "x\u001b[31m"})
-    void a_name_that_no_node_can_have_is_refused(String id) {
+    void an_invalid_node_name_is_refused(String id) {
         assertInvalid(
                 failure(() -> follower.status()
                         .removeMember(
@@ -189,19 +189,19 @@ class OperationsTest {
     }
 
     @Test
-    void leadership_is_handed_over_once_however_often_it_is_asked_for() {
+    void leadership_is_transferred_once_even_if_the_request_is_repeated() {
         assertThat(transfer(follower, "", "n1")).isEqualTo("n2");
         assertThat(transfer(follower, "n2", "n1")).isEqualTo("n2");
         assertThat(transfer(follower, "", "")).isEqualTo("n2");
         assertThat(leader.operations.asked)
                 .containsExactly("transfer to anybody", "transfer to n2", "transfer to anybody");
 
-        assertThat(transfer(follower, "", "n3")).as("n3 led, and does no more").isEqualTo("n1");
+        assertThat(transfer(follower, "", "n3")).as("n3 is no longer the leader").isEqualTo("n1");
         assertThat(leader.operations.asked).hasSize(3);
     }
 
     @Test
-    void a_snapshot_is_taken_by_the_node_asked() {
+    void a_snapshot_is_taken_by_the_node_that_receives_the_request() {
         follower.cluster.hasNoLeader();
         follower.operations.snapshot = CompletableFuture.completedFuture(new SnapshotTaken(5, 1L << 40, false, 12_345));
 

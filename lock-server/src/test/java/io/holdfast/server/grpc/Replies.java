@@ -9,7 +9,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What comes back over a stream.
+ * Collects the responses of a stream.
  *
  * @param <A> kind of answer
  */

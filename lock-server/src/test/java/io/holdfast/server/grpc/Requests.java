@@ -18,7 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Sound requests, for tests to send or to spoil. */
+/** Valid requests, which tests send unchanged or make invalid. */
 public final class Requests {
     private static final AtomicLong LAST_ID = new AtomicLong();
 

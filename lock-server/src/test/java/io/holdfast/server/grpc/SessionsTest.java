@@ -39,7 +39,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_session_is_shown_to_who_knows_its_id() {
+    void a_session_is_shown_to_a_client_that_knows_its_id() {
         open(ONE, 30_000);
         var unused = door.locks()
                 .acquire(Requests.acquire("a", "A")
@@ -64,7 +64,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_stream_renews_all_sessions_of_a_client_and_names_those_that_are_gone() throws Exception {
+    void a_stream_renews_all_sessions_of_a_client_and_names_the_ended_ones() throws Exception {
         open(ONE, 10_000);
         StreamObserver<KeepAliveRequest> stream = stream();
 
@@ -81,7 +81,7 @@ class SessionsTest {
     }
 
     @Test
-    void holds_are_renewed_together_and_those_that_are_gone_are_named_by_their_places() {
+    void holds_are_renewed_together_and_ended_ones_are_named_by_their_positions() {
         door.store.raiseFeatureLevel();
         open(ONE, 10_000);
         long first = hold("a", "A");
@@ -164,7 +164,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_renewal_that_is_not_sound_ends_the_stream_with_its_error() throws Exception {
+    void an_invalid_renewal_ends_the_stream_with_its_error() throws Exception {
         StreamObserver<KeepAliveRequest> stream = stream();
 
         stream.onNext(renewal(1, ByteString.copyFromUtf8("short")));
@@ -174,7 +174,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_renewal_that_cannot_be_carried_out_ends_the_stream_so_that_another_node_is_asked() throws Exception {
+    void a_renewal_that_cannot_be_executed_ends_the_stream_so_that_the_client_tries_another_node() throws Exception {
         StreamObserver<KeepAliveRequest> stream = stream();
         door.store.failNext(new NoAnswerException(NoAnswerException.Why.OUTCOME_UNKNOWN, "no majority"));
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Several locks at once, as a client sees them; carried out by a real lock table. */
+/** Tests sets of locks as a client sees them, with a real lock table. */
 class SetsTest {
     private final TestDoor door = TestDoor.leading();
 
@@ -36,7 +36,7 @@ class SetsTest {
     }
 
     @Test
-    void all_are_granted_under_one_token_each_on_its_terms() {
+    void all_locks_are_granted_with_one_token_and_each_with_its_own_terms() {
         AcquireAllRequest request = Requests.acquireAll("A", "b", "a")
                 .addWants(Want.newBuilder()
                         .setName("c")
@@ -60,7 +60,7 @@ class SetsTest {
     }
 
     @Test
-    void who_only_tries_gets_none_if_one_is_held() {
+    void an_acquire_without_waiting_gets_no_lock_if_one_is_held() {
         hold("b", "B");
 
         AcquireAllResponse answer =
@@ -72,7 +72,7 @@ class SetsTest {
     }
 
     @Test
-    void who_waits_is_told_for_whom_and_blocks_for_a_third_of_the_ttl() {
+    void a_waiter_learns_the_holder_and_blocks_for_a_third_of_the_ttl() {
         hold("b", "B");
 
         AcquireAllResponse answer = door.locks()
@@ -97,7 +97,7 @@ class SetsTest {
     }
 
     @Test
-    void a_wait_for_all_is_given_up_or_that_comes_too_late() {
+    void giving_up_a_set_ends_the_wait_or_comes_too_late() {
         hold("b", "B");
         RequestTag tag = Requests.tag();
         AcquireAllRequest waiting =

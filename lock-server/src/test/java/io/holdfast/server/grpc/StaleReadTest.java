@@ -18,7 +18,7 @@ class StaleReadTest {
     }
 
     @Test
-    void a_stale_answer_says_how_old_it_may_be() {
+    void a_stale_answer_reports_its_maximum_age() {
         door.store.wasCurrent(OptionalLong.of(1_234));
 
         assertThat(get(true).getAgeMs()).isEqualTo(1_234);
@@ -26,7 +26,7 @@ class StaleReadTest {
     }
 
     @Test
-    void a_stale_answer_of_a_node_that_does_not_know_its_age_says_none() {
+    void a_stale_answer_has_no_age_if_the_node_does_not_know_it() {
         assertThat(get(true).hasAgeMs()).isFalse();
         assertThat(list(true).hasAgeMs()).isFalse();
     }

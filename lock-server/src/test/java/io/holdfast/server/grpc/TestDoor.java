@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
-/** A real door on a free port, with a fake store and cluster behind it, and a client before it. */
+/** A real door on a free port, with a fake store, a fake cluster and a client. */
 public final class TestDoor implements AutoCloseable {
     static final GrpcConfig CONFIG =
             new GrpcConfig(1 << 20, 100, 1_000, Duration.ofSeconds(2), Duration.ofSeconds(10), 1_000, 10_000);

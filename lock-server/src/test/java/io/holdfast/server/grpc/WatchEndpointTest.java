@@ -41,7 +41,7 @@ class WatchEndpointTest {
     }
 
     @Test
-    void a_watcher_is_told_each_event_with_its_place() {
+    void a_watcher_receives_each_event_with_its_position() {
         Client client = watch(WatchRequest.newBuilder().setPrefix("a/").build());
         client.awaitMessages(1);
         apply(queued("a/1"), queued("b"), queued("a/2"));
@@ -71,7 +71,7 @@ class WatchEndpointTest {
     }
 
     @Test
-    void what_is_wrong_with_a_request_is_named() {
+    void an_invalid_request_is_refused_with_the_reason() {
         assertThat(refusal(WatchRequest.getDefaultInstance())).contains("target is missing");
         assertThat(refusal(WatchRequest.newBuilder().setName("").build())).contains("name");
         assertThat(refusal(
@@ -88,7 +88,7 @@ class WatchEndpointTest {
     }
 
     @Test
-    void what_is_not_kept_any_more_is_refused_with_the_index_to_begin_with() {
+    void a_position_that_is_no_longer_kept_is_refused_with_the_first_available_index() {
         for (int i = 0; i < 70; i++) {
             apply(queued("a"));
         }
@@ -102,7 +102,7 @@ class WatchEndpointTest {
     }
 
     @Test
-    void watchers_of_one_connection_are_limited_and_those_that_left_do_not_count() {
+    void watchers_of_one_connection_are_limited_and_closed_ones_do_not_count() {
         List<Client> clients = new ArrayList<>();
         for (int i = 0; i < TestDoor.WATCH.maxPerConnection(); i++) {
             clients.add(watch(all()));
@@ -138,7 +138,7 @@ class WatchEndpointTest {
     }
 
     @Test
-    void a_watcher_that_takes_nothing_is_cut_off_and_slows_nobody() {
+    void a_watcher_that_reads_nothing_is_disconnected_and_slows_nobody() {
         ManagedChannel narrow = NettyChannelBuilder.forAddress("127.0.0.1", door.door.port())
                 .usePlaintext()
                 .flowControlWindow(65_535)
@@ -151,7 +151,7 @@ class WatchEndpointTest {
             Client quick = watch(all());
             quick.awaitMessages(1);
 
-            // More than fits into all buffers on the way, and then into the ring.
+            // More than fits into all transport buffers and the ring buffer.
             String longName = "n".repeat(512);
             int sent = 1_000;
             for (int i = 1; i <= sent; i++) {
@@ -172,7 +172,7 @@ class WatchEndpointTest {
     }
 
     @Test
-    void a_door_that_closes_tells_its_watchers_to_go_elsewhere() {
+    void a_closing_door_tells_its_watchers_to_use_another_node() {
         Client client = watch(all());
         client.awaitMessages(1);
         door.hub.close();

@@ -188,7 +188,7 @@ class HttpDoorTest {
                 "POST /v1/snapshot HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\n{}",
                 "POST /v1/snapshot HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n",
             })
-    void what_is_no_http_request_is_refused(String bytes) throws IOException {
+    void data_that_is_not_an_http_request_is_refused(String bytes) throws IOException {
         assertThat(send(bytes)).startsWith("HTTP/1.1 400 ").contains("application/problem+json");
     }
 

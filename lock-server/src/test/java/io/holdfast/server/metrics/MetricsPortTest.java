@@ -49,7 +49,7 @@ class MetricsPortTest {
     }
 
     @Test
-    void what_the_replica_applies_is_counted() throws Exception {
+    void applied_commands_are_counted() throws Exception {
         apply(new Position(7, SECOND), acquire("A", "a"), acquire("B", "a"));
         apply(new Position(8, 20 * SECOND));
 

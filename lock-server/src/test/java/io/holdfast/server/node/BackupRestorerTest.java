@@ -41,7 +41,7 @@ class BackupRestorerTest {
     }
 
     @Test
-    void a_backup_whose_files_are_no_snapshot_is_refused() throws Exception {
+    void a_backup_whose_files_are_not_a_snapshot_is_refused() throws Exception {
         assertThatExceptionOfType(UnusableBackupException.class)
                 .isThrownBy(() -> BackupRestorer.run(backup, config))
                 .withMessageStartingWith(backup + ": its files are not a snapshot: ");
@@ -62,7 +62,7 @@ class BackupRestorerTest {
     }
 
     @Test
-    void a_folder_that_is_a_node_s_is_left_alone() throws Exception {
+    void the_data_folder_of_a_node_is_not_changed() throws Exception {
         DataFolder.open(config).close();
 
         assertThatExceptionOfType(StartException.class)
@@ -74,7 +74,7 @@ class BackupRestorerTest {
     }
 
     @Test
-    void a_folder_with_anything_else_in_it_is_left_alone() throws Exception {
+    void a_folder_with_other_content_is_not_changed() throws Exception {
         Files.createDirectories(config.data());
         Files.writeString(config.data().resolve("mine"), "mine", UTF_8);
 
@@ -85,7 +85,7 @@ class BackupRestorerTest {
     }
 
     @Test
-    void what_a_restore_that_was_killed_has_left_does_not_count() throws Exception {
+    void files_left_by_a_killed_restore_are_ignored() throws Exception {
         Files.createDirectories(config.data().resolve("restore.new/deep"));
 
         assertThatExceptionOfType(UnusableBackupException.class).isThrownBy(() -> BackupRestorer.run(backup, config));
@@ -94,7 +94,7 @@ class BackupRestorerTest {
     }
 
     @Test
-    void nobody_starts_a_node_where_a_restore_was_killed() throws Exception {
+    void a_node_does_not_start_in_the_folder_of_a_killed_restore() throws Exception {
         Files.createDirectories(config.data().resolve("restore.new"));
 
         assertThatExceptionOfType(StartException.class)

@@ -21,7 +21,7 @@ class DataFolderTest {
     Path root;
 
     @Test
-    void a_new_folder_is_its_nodes_alone_for_ever() throws Exception {
+    void a_new_folder_belongs_to_its_node_permanently() throws Exception {
         Path data = root.resolve("new").resolve("data");
         ServerConfig config = TestNode.config(root, "n1", data);
 
@@ -49,7 +49,7 @@ class DataFolderTest {
     }
 
     @Test
-    void a_folder_with_something_else_in_it_is_refused_and_left_alone() throws Exception {
+    void a_folder_with_other_content_is_refused_and_not_changed() throws Exception {
         Path data = Files.createDirectory(root.resolve("data"));
         Files.writeString(data.resolve("thesis.txt"), "chapter 1", UTF_8);
         ServerConfig config = TestNode.config(root, "n1", data);
@@ -68,7 +68,7 @@ class DataFolderTest {
     }
 
     @Test
-    void a_first_start_that_was_cut_off_is_made_up_for() throws Exception {
+    void an_interrupted_first_start_is_completed() throws Exception {
         Path data = Files.createDirectory(root.resolve("data"));
         Files.createFile(data.resolve("lock"));
         Files.writeString(data.resolve("identity.new"), "format=", UTF_8);
@@ -80,7 +80,7 @@ class DataFolderTest {
     }
 
     @Test
-    void old_data_is_moved_aside_whole() throws Exception {
+    void old_data_is_moved_aside_completely() throws Exception {
         Path data = root.resolve("data");
         ServerConfig config = TestNode.config(root, "n1", data);
         DataFolder.open(config).close();
@@ -95,7 +95,7 @@ class DataFolderTest {
     }
 
     @Test
-    void what_is_not_there_or_not_ours_is_not_moved_aside() throws Exception {
+    void missing_or_foreign_data_is_not_moved_aside() throws Exception {
         Path data = root.resolve("data");
         ServerConfig config = TestNode.config(root, "n1", data);
         assertThat(DataFolder.moveAside(config, NOON)).isEmpty();
@@ -124,7 +124,7 @@ class DataFolderTest {
     }
 
     @Test
-    void a_folder_of_a_newer_format_is_refused_with_both() throws IOException {
+    void a_folder_of_a_newer_format_is_refused_with_both_versions_in_the_message() throws IOException {
         Path data = Files.createDirectory(root.resolve("data"));
         Files.writeString(data.resolve("identity"), "format=2\ncluster=test\nnode=n1\n", UTF_8);
 

@@ -39,7 +39,7 @@ class FeatureLevelRaiserTest {
             new FeatureLevelRaiser("n1", 2, new Seen(), store, this::ask, () -> nanos);
 
     @BeforeEach
-    void all_know_the_newest() {
+    void all_members_support_the_newest_level() {
         knows(N2, 2);
         knows(N3, 2);
     }
@@ -52,7 +52,7 @@ class FeatureLevelRaiserTest {
     }
 
     @Test
-    void one_that_knows_no_higher_level_is_waited_for() {
+    void the_leader_waits_for_a_member_that_supports_no_higher_level() {
         knows(N3, 1);
         levels.poll();
         assertThat(store.submitted).isEmpty();
@@ -64,7 +64,7 @@ class FeatureLevelRaiserTest {
     }
 
     @Test
-    void one_that_does_not_answer_is_waited_for() {
+    void the_leader_waits_for_a_member_that_does_not_answer() {
         known.put(N3, CompletableFuture.failedFuture(new IllegalStateException("no answer")));
         levels.poll();
         known.put(N3, new CompletableFuture<>());
@@ -75,7 +75,7 @@ class FeatureLevelRaiserTest {
     }
 
     @Test
-    void one_of_a_later_version_does_not_raise_it_above_what_this_node_knows() {
+    void a_newer_member_does_not_raise_the_level_above_what_this_node_supports() {
         knows(N2, 7);
         knows(N3, 9);
 
@@ -94,7 +94,7 @@ class FeatureLevelRaiserTest {
     }
 
     @Test
-    void a_member_that_came_while_the_others_were_asked_is_asked_first() {
+    void a_member_that_joined_during_the_query_is_asked_before_the_level_is_raised() {
         CompletableFuture<Integer> slow = new CompletableFuture<>();
         known.put(N3, slow);
         levels.poll();
@@ -106,7 +106,7 @@ class FeatureLevelRaiserTest {
     }
 
     @Test
-    void where_there_is_nothing_to_raise_nobody_is_asked() {
+    void no_member_is_asked_if_the_level_cannot_be_raised() {
         levels.poll();
         asked.clear();
 
@@ -117,7 +117,7 @@ class FeatureLevelRaiserTest {
     }
 
     @Test
-    void who_does_not_lead_asks_nobody() {
+    void a_follower_asks_no_member() {
         isLeading = false;
 
         levels.poll();
@@ -126,7 +126,7 @@ class FeatureLevelRaiserTest {
     }
 
     @Test
-    void they_are_asked_once_a_second_at_most() {
+    void members_are_asked_at_most_once_a_second() {
         knows(N3, 1);
         levels.poll();
         levels.poll();
@@ -179,7 +179,7 @@ class FeatureLevelRaiserTest {
         }
     }
 
-    /** A store of one table, which notes what it is told to do. */
+    /** A store with one table, which records its commands. */
     private static final class OneTable implements ReplicatedStore {
         final List<Command> submitted = new ArrayList<>();
         final LockTable table = new LockTable(Limits.DEFAULT);

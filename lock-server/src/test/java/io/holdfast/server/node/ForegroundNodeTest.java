@@ -35,7 +35,7 @@ class ForegroundNodeTest {
     Path root;
 
     @Test
-    void a_signal_stops_the_node_and_is_a_good_end() throws Exception {
+    void a_signal_stops_the_node_with_a_successful_exit() throws Exception {
         ServerConfig config = TestNode.config(root, "n1", root.resolve("data"));
         CompletableFuture<Integer> exit = run(config.file(), false);
         await().atMost(PATIENCE).until(() -> isListening(config));
@@ -47,7 +47,7 @@ class ForegroundNodeTest {
         assertThat(Duration.ofNanos(System.nanoTime() - told)).isLessThan(Duration.ofSeconds(5));
         assertThat(isListening(config)).isFalse();
         assertThat(halts).isEmpty();
-        DataFolder.open(config).close(); // it has let go of it
+        DataFolder.open(config).close(); // the node has released it
     }
 
     @Test
@@ -101,7 +101,7 @@ class ForegroundNodeTest {
     }
 
     @Test
-    void a_node_may_be_closed_by_two_at_once() throws Exception {
+    void two_threads_can_close_a_node_at_the_same_time() throws Exception {
         ServerConfig config = TestNode.config(root, "n1", root.resolve("data"));
         Node node = Node.start(config, reason -> {});
 

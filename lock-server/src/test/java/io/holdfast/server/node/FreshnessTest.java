@@ -13,7 +13,7 @@ class FreshnessTest {
     private final Freshness freshness = new Freshness(() -> heard, Duration.ofMillis(750), () -> now);
 
     @Test
-    void who_never_heard_that_it_was_current_does_not_know_its_age() {
+    void a_node_that_was_never_confirmed_as_current_does_not_know_its_age() {
         assertThat(freshness.ageMillis()).isEmpty();
         heard = behind(0);
         freshness.poll();
@@ -21,13 +21,13 @@ class FreshnessTest {
     }
 
     @Test
-    void who_has_all_that_was_committed_is_as_old_as_what_it_heard() {
+    void a_node_with_all_committed_entries_is_as_old_as_the_last_message_from_the_leader() {
         heard = current(40);
         assertThat(freshness.ageMillis()).hasValue(40);
     }
 
     @Test
-    void who_falls_behind_or_hears_nothing_grows_older_from_the_last_moment_at_which_it_was_current() {
+    void the_age_of_a_lagging_or_disconnected_node_counts_from_when_it_was_last_current() {
         heard = current(0);
         freshness.poll();
 
@@ -41,7 +41,7 @@ class FreshnessTest {
     }
 
     @Test
-    void what_is_heard_just_after_a_freeze_was_said_before_it_and_does_not_count() {
+    void a_message_received_just_after_a_freeze_is_old_and_does_not_count() {
         heard = current(0);
         freshness.poll();
         now += Duration.ofSeconds(30).toNanos();
@@ -55,7 +55,7 @@ class FreshnessTest {
     }
 
     @Test
-    void a_busy_node_is_no_older_than_what_it_has_applied_by_now() {
+    void the_age_of_a_busy_node_follows_the_entries_that_it_has_applied() {
         for (int index = 10; index < 60; index += 10) {
             heard = Optional.of(new ClusterProgress(0, index, index - 5, true)); // always a few entries behind
             pass(250);
@@ -76,7 +76,7 @@ class FreshnessTest {
         assertThat(freshness.ageMillis()).hasValue(0);
     }
 
-    /** Two of five nodes are cut off, and the old leader is one of them: it leads on until it notices. */
+    /** Two of five nodes are cut off, and the old leader is one of them: it stays leader until it notices. */
     @Test
     void a_leader_that_may_have_lost_its_majority_proves_nothing_until_it_commits_again() {
         heard = minority(0, 9);
@@ -88,7 +88,7 @@ class FreshnessTest {
         heard = minority(0, 10);
         pass(250);
         assertThat(freshness.ageMillis())
-                .as("a majority was there since the last look")
+                .as("a majority was reachable since the last check")
                 .hasValue(250);
 
         for (int i = 0; i < 4; i++) {

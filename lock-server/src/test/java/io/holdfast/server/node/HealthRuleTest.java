@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** When a node serves, and what it says of its troubles. */
+/** Tests when a node is healthy, and how it describes its problems. */
 class HealthRuleTest {
     private static final DiskState GOOD_DISK = new DiskState(1L << 40, 64 << 20, Duration.ZERO, Duration.ZERO);
     private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
@@ -29,7 +29,7 @@ class HealthRuleTest {
     private Optional<Instant> certificateExpires = Optional.empty();
 
     @Test
-    void a_follower_that_has_the_log_and_hears_its_leader_serves() {
+    void a_follower_that_has_the_log_and_contact_with_its_leader_serves() {
         assertThat(health()).satisfies(it -> {
             assertThat(it.isServing()).isTrue();
             assertThat(it.leader()).hasValue("n2");
@@ -55,7 +55,7 @@ class HealthRuleTest {
     }
 
     @Test
-    void a_node_that_hears_nothing_does_not_serve() {
+    void a_node_without_contact_to_the_cluster_does_not_serve() {
         ageMillis = OptionalLong.of(7_900);
         assertNotServing(Kind.OUT_OF_TOUCH, "the node has heard nothing from the cluster for 7 s");
 
@@ -73,7 +73,7 @@ class HealthRuleTest {
     }
 
     @Test
-    void a_node_that_stops_or_has_no_part_in_the_cluster_does_not_serve() {
+    void a_node_that_stops_or_is_not_a_member_does_not_serve() {
         view = new Cluster.View(
                 Cluster.Role.CANDIDATE, 0, Optional.empty(), false, List.of(), Optional.of("waits to be added"));
         assertNotServing(Kind.WAITING, "waits to be added");
@@ -83,7 +83,7 @@ class HealthRuleTest {
     }
 
     @Test
-    void trouble_with_the_disk_is_told_in_words() {
+    void a_disk_problem_is_described_in_words() {
         disk = new DiskState(0, 64 << 20, Duration.ZERO, Duration.ZERO);
         snapshotFailure = Optional.of("No space left on device");
         assertThat(health().isServing()).isTrue();
@@ -111,7 +111,7 @@ class HealthRuleTest {
     }
 
     @Test
-    void a_certificate_that_expires_soon_is_trouble() {
+    void a_certificate_that_expires_soon_is_reported_as_a_problem() {
         certificateExpires = Optional.of(NOW.plus(Duration.ofDays(31)));
         assertThat(messages()).isEmpty();
 

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a load balancer hears of a node. */
+/** Tests the health status that a load balancer gets from a node. */
 class NodeHealthTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final Pattern METRIC = Pattern.compile("\\b(?:holdfast|disk|jvm|process)_[a-z_]+");

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The results of Raft for a change of the members, as operators see them. */
 class NodeOperationsTest {
     @Test
-    void the_members_after_the_change_are_told() {
+    void the_members_after_the_change_are_reported() {
         assertThat(NodeOperations.members(
                         new MembershipResult.Done(List.of(new RaftNodeConfig.Member("n1", "a:1", "b:2")))))
                 .containsExactly(new Cluster.Member("n1", "b:2", "a:1"));
@@ -45,7 +45,7 @@ class NodeOperationsTest {
 
     @ParameterizedTest
     @CsvSource({"NOT_LEADER, NOT_LEADER", "UNKNOWN, OUTCOME_UNKNOWN"})
-    void what_another_node_may_do_or_has_done_is_no_refusal(Reason reason, NoAnswerException.Why why) {
+    void not_leader_and_unknown_outcome_are_not_reported_as_refusals(Reason reason, NoAnswerException.Why why) {
         assertThatThrownBy(() -> NodeOperations.members(new MembershipResult.Refused(reason, "because")))
                 .isInstanceOfSatisfying(
                         NoAnswerException.class,

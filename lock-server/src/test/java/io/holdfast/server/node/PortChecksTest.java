@@ -31,7 +31,7 @@ class PortChecksTest {
                             + port + ") is in use by another program. Find it with: ")
                     .hasMessageContaining(Integer.toString(port) + "'. Stop that program");
         }
-        DataFolder.open(config).close(); // the failed start has let go of it
+        DataFolder.open(config).close(); // the failed start has released it
         assertThat(PortChecks.problems(config)).isEmpty();
     }
 

@@ -12,7 +12,7 @@ class BatchDelayTest {
     private long now = 1;
 
     @Test
-    void an_entry_waits_until_those_who_were_just_answered_are_back() {
+    void an_entry_waits_for_the_next_commands_of_the_clients_that_were_just_answered() {
         delay.entryEnded(now, COMMIT, 30, 34);
 
         assertThat(delay.nanosToWait(now + 1_000, 34)).isEqualTo(COMMIT - 1_000);
@@ -21,7 +21,7 @@ class BatchDelayTest {
     }
 
     @Test
-    void it_waits_no_longer_than_the_last_entry_took_and_never_long() {
+    void the_delay_is_short_and_no_longer_than_the_last_entry_took() {
         delay.entryEnded(now, COMMIT, 30, 34);
         assertThat(delay.nanosToWait(now + COMMIT, 34)).isZero();
 
@@ -37,7 +37,7 @@ class BatchDelayTest {
     }
 
     @Test
-    void where_nobody_comes_back_it_is_tried_ever_more_seldom() {
+    void the_delay_is_tried_less_and_less_often_if_no_client_sends_again() {
         int waits = 0;
         for (int entry = 0; entry < 1_000; entry++) {
             delay.entryEnded(now, COMMIT, 10, 5);
@@ -48,7 +48,7 @@ class BatchDelayTest {
 
         assertThat(waits).isBetween(2, 1_000 / 40);
 
-        // Once it has paid again, it is done each time.
+        // Once a delay has helped again, it is used each time.
         while (delay.nanosToWait(now, 5) == 0) {
             delay.entryEnded(now, COMMIT, 10, 5);
             if (delay.nanosToWait(now, 5) == 0) {

@@ -22,7 +22,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** A proposer on a bench: the real one, and the real lock table, with a log, a clock and a timer that the test moves by hand. One thread. */
+/** A test bench with the real proposer and lock table, and with a log, a clock and a timer that the test controls. Not thread safe. */
 final class Bench implements EntryLog, Replica {
     static final ProposerConfig CONFIG = new ProposerConfig(
             Duration.ofSeconds(1), Duration.ofSeconds(2), Duration.ofSeconds(1), Duration.ofMillis(600), 4, 1_000, 6);
@@ -47,7 +47,7 @@ final class Bench implements EntryLog, Replica {
         proposer = new Proposer(config, this, this, () -> now, () -> wallTimeMillis, 100, Runnable::run, this::plan);
     }
 
-    /** A bench whose proposer leads, with the grace behind it. */
+    /** A bench whose proposer is the leader and whose grace period has ended. */
     static Bench leading() {
         Bench bench = new Bench();
         bench.lead();
@@ -94,7 +94,7 @@ final class Bench implements EntryLog, Replica {
         return wait;
     }
 
-    /** The last entry is committed and applied; the proposer goes on. */
+    /** The last entry is committed and applied; the proposer continues. */
     void commit() {
         apply(log.get(log.size() - 1));
         fates.get(fates.size() - 1).complete(Fate.COMMITTED);
@@ -164,7 +164,7 @@ final class Bench implements EntryLog, Replica {
         }
     }
 
-    /** Hands a command over and leaves its answer to the table to show. */
+    /** Submits a command without checking its answer. The table shows the result. */
     void send(Command command) {
         var unused = submit(command);
     }

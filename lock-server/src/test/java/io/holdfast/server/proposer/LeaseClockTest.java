@@ -17,7 +17,7 @@ class LeaseClockTest {
     private final LeaseClock clock = new LeaseClock(() -> now, 10_000, GRACE, STEP);
 
     @Test
-    void it_stands_still_during_the_grace_and_runs_at_the_pace_of_the_monotonic_clock_after() {
+    void lease_time_stops_during_the_grace_period_and_then_follows_the_monotonic_clock() {
         now += 999;
         assertThat(clock.stamp()).isEqualTo(10_000);
         now += 1;
@@ -27,7 +27,7 @@ class LeaseClockTest {
     }
 
     @Test
-    void it_says_how_long_until_a_moment_grace_included() {
+    void the_time_until_a_deadline_includes_the_grace_period() {
         assertThat(clock.nanosUntil(10_500)).isEqualTo(GRACE + 500);
         now += GRACE + 500;
         assertThat(clock.nanosUntil(10_500)).isZero();
@@ -35,14 +35,14 @@ class LeaseClockTest {
     }
 
     @Test
-    void what_is_due_already_does_not_wait_for_the_end_of_the_grace() {
+    void a_deadline_that_is_already_due_does_not_wait_for_the_end_of_the_grace_period() {
         assertThat(clock.nanosUntil(10_000)).isZero();
         assertThat(clock.nanosUntil(9_000)).isZero();
         assertThat(clock.nanosUntil(10_001)).isEqualTo(GRACE + 1);
     }
 
     @Property
-    void whatever_stalls_it_never_falls_never_outruns_real_time_and_never_jumps_further_than_a_step(
+    void despite_stalls_lease_time_never_decreases_outruns_real_time_or_jumps_more_than_a_step(
             @ForAll List<@LongRange(min = 0, max = 5_000) Long> pauses) {
         now = Long.MAX_VALUE - 10_000; // and it may overflow
         LeaseClock running = new LeaseClock(() -> now, 0, 0, STEP);

@@ -40,7 +40,7 @@ class ProposerTest {
     }
 
     @Test
-    void an_entry_takes_no_more_commands_and_bytes_than_its_bounds() {
+    void an_entry_never_exceeds_its_limits_for_commands_and_bytes() {
         bench.send(bench.acquire("a", "A", TTL, NO_WAIT));
         bench.settle();
         for (int i = 0; i < Bench.CONFIG.maxEntryCommands() + 1; i++) {
@@ -59,7 +59,7 @@ class ProposerTest {
     }
 
     @Test
-    void renewals_go_first_and_have_room_when_all_else_is_refused() {
+    void renewals_have_priority_and_are_accepted_when_all_other_commands_are_refused() {
         bench.hold("a", "A", TTL);
         bench.send(bench.acquire("b", "B", TTL, NO_WAIT));
         bench.settle();
@@ -78,7 +78,7 @@ class ProposerTest {
     }
 
     @Test
-    void what_some_members_may_not_know_yet_is_not_proposed_before_the_feature_level_is_raised() {
+    void a_command_of_a_higher_feature_level_is_not_proposed_before_the_level_is_raised() {
         Command.Acquire plain = bench.acquire("a", "A", TTL, NO_WAIT);
         Command shared = new Command.Acquire(
                 plain.owner(), plain.name(), plain.request(), plain.ttlNanos(), 0, "", HoldTerms.SHARED, false);
@@ -138,7 +138,7 @@ class ProposerTest {
     }
 
     @Test
-    void the_pause_of_a_lock_ends_though_nobody_holds_or_wants_anything() {
+    void a_lock_delay_ends_even_without_holders_and_waiters() {
         bench.send(new Command.RaiseFeatureLevel(2));
         bench.settle();
         bench.commit();
@@ -208,7 +208,7 @@ class ProposerTest {
     }
 
     @Test
-    void lease_time_stands_still_until_the_grace_after_a_leader_change_is_over() {
+    void lease_time_stops_until_the_grace_period_after_a_leader_change_ends() {
         bench.hold("a", "A", Duration.ofMillis(500));
         bench.proposer.onNotLeader();
         bench.pass(Duration.ofSeconds(30));
@@ -240,7 +240,7 @@ class ProposerTest {
     }
 
     @Test
-    void an_ask_is_answered_when_the_lock_is_passed_on() {
+    void a_waiting_acquire_is_answered_when_it_is_granted_the_lock() {
         bench.hold("a", "A", TTL);
         var ask = bench.ask(bench.acquire("a", "B", TTL, LONG), Duration.ofSeconds(3));
         bench.settle();
@@ -256,7 +256,7 @@ class ProposerTest {
     }
 
     @Test
-    void the_commands_of_both_clients_share_an_entry_after_a_lock_was_passed_on() {
+    void the_commands_of_both_clients_share_an_entry_after_a_handover() {
         bench.hold("a", "A", TTL);
         bench.pass(Duration.ofMillis(100));
         var unused = bench.ask(bench.acquire("a", "B", TTL, LONG), Duration.ofSeconds(3));
@@ -277,7 +277,7 @@ class ProposerTest {
     }
 
     @Test
-    void an_ask_that_is_still_queued_when_its_block_has_passed_is_told_so() {
+    void an_acquire_that_is_still_queued_after_its_block_time_is_answered_as_waiting() {
         bench.hold("a", "A", TTL);
         var ask = bench.ask(bench.acquire("a", "B", TTL, LONG), Duration.ofSeconds(3));
         bench.settle();
@@ -289,7 +289,7 @@ class ProposerTest {
     }
 
     @Test
-    void an_ask_for_several_locks_is_answered_when_it_has_them_all() {
+    void an_acquire_of_several_locks_is_answered_when_it_has_them_all() {
         bench.send(new Command.RaiseFeatureLevel(2));
         bench.settle();
         bench.commit();
@@ -314,7 +314,7 @@ class ProposerTest {
     }
 
     @Test
-    void an_ask_is_answered_when_its_wait_deadline_or_lease_ends() {
+    void an_acquire_is_answered_when_its_wait_deadline_or_lease_ends() {
         bench.hold("a", "A", TTL);
         var timesOut = bench.ask(bench.acquire("a", "B", TTL, Duration.ofMillis(200)), Duration.ofSeconds(3));
         var expires = bench.ask(bench.acquire("a", "C", Duration.ofMillis(300), LONG), Duration.ofSeconds(3));
@@ -350,7 +350,7 @@ class ProposerTest {
     }
 
     @Test
-    void the_same_ask_at_the_next_leader_finds_its_old_place() {
+    void a_retried_acquire_keeps_its_place_at_the_next_leader() {
         bench.hold("a", "A", TTL);
         Command.Acquire first = bench.acquire("a", "B", TTL, LONG);
         var unused = bench.ask(first, Duration.ofSeconds(3));
@@ -371,7 +371,7 @@ class ProposerTest {
     }
 
     @Test
-    void an_entry_without_a_majority_ends_the_promise_to_answer_and_nothing_new_is_taken_until_it_is_decided() {
+    void an_entry_without_a_majority_fails_its_callers_and_blocks_new_commands_until_it_is_decided() {
         var stuck = bench.submit(bench.acquire("a", "A", TTL, NO_WAIT));
         bench.settle();
         var queued = bench.submit(bench.acquire("b", "B", TTL, NO_WAIT));
@@ -432,7 +432,7 @@ class ProposerTest {
     }
 
     @Test
-    void a_draining_proposer_answers_what_it_took_and_takes_nothing_more() throws InterruptedException {
+    void a_draining_proposer_answers_accepted_commands_and_accepts_no_more() throws InterruptedException {
         assertThat(bench.proposer.drain(Duration.ofSeconds(1))).isTrue();
         assertThat(Bench.failureOf(bench.submit(bench.acquire("a", "A", TTL, NO_WAIT)))
                         .why())

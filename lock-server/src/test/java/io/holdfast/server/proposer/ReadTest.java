@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Reads are barriers: each sees all that was answered before it was asked, and many share an entry. */
+/** Reads are barriers: a read sees all changes that were acknowledged before it started, and many reads share one log entry. */
 class ReadTest {
     private static final Duration TTL = Duration.ofSeconds(10);
 
@@ -70,7 +70,7 @@ class ReadTest {
     }
 
     @Test
-    void a_read_asked_while_an_entry_is_in_flight_is_not_answered_by_that_one() {
+    void a_read_that_starts_while_an_entry_is_in_flight_is_not_answered_by_that_entry() {
         bench.send(bench.acquire("a", "A", TTL, Duration.ZERO));
         bench.settle();
         var read = bench.proposer
@@ -107,7 +107,7 @@ class ReadTest {
         var read = read();
         bench.settle();
 
-        // Frozen; meanwhile others lead. It wakes, and its log does not take the entry any more.
+        // The leader is frozen while another node leads. When it resumes, its log refuses the entry.
         bench.pass(Duration.ofMinutes(1));
         bench.fates.getLast().complete(Fate.REFUSED);
 

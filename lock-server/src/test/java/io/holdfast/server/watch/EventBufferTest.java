@@ -15,7 +15,7 @@ class EventBufferTest {
     private final LockTable table = new LockTable(Limits.DEFAULT);
 
     @Test
-    void a_node_that_starts_tells_what_its_checkpoint_remembers() {
+    void a_starting_node_provides_the_events_of_its_checkpoint() {
         raise();
         bench.open(table, 5, 2, false);
         bench.open(table, 9, 1, false);
@@ -25,14 +25,14 @@ class EventBufferTest {
         assertThat(bench.prefixFrom("", 2, 0).events()).containsExactly("5.0:session+", "5.1:session+", "9.0:session+");
         assertThat(bench.prefixFrom("", 5, 1).events()).containsExactly("5.1:session+", "9.0:session+");
         assertThat(bench.prefixFrom("", 1, 0).end)
-                .as("of a time without events nothing can be told")
+                .as("a position before the first stored event is too old")
                 .contains(new WatchEnd.TooOld(2));
         bench.open(table, 12, 1, true);
         assertThat(bench.prefixFrom("", 9, 0).events()).containsExactly("9.0:session+", "12.0:session+");
     }
 
     @Test
-    void a_jump_to_a_checkpoint_that_remembers_what_was_missed_is_not_even_noticed() {
+    void watchers_do_not_notice_a_jump_to_a_checkpoint_that_contains_the_missed_events() {
         raise();
         bench.hub.onReplaced(table);
         FakeOutput watcher = bench.prefix("");

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A watcher that takes as many messages as the test lets it. */
+/** A watcher that reads as many messages as the test lets it. */
 final class FakeOutput implements WatchOutput {
     private static final Pattern EVENT = Pattern.compile(" (\\S+)");
     private static final Pattern HEAD = Pattern.compile("^\\[(-?\\d+)]");
@@ -50,7 +50,7 @@ final class FakeOutput implements WatchOutput {
         return events;
     }
 
-    /** {@return up to where the last message says that all was told} */
+    /** {@return the position up to which the last message reports that all events were sent} */
     long completeTo() {
         Matcher head = HEAD.matcher(text(messages.getLast()));
         if (!head.find()) {

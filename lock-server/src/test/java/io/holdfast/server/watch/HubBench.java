@@ -82,7 +82,7 @@ final class HubBench {
         settle();
     }
 
-    /** Applies an entry of which the hub hears later. */
+    /** Applies an entry that the hub receives later. */
     void store(long index, Event... events) {
         hub.onApplied(new Applied(new Position(index, 0), List.of(), Arrays.asList(events)));
     }

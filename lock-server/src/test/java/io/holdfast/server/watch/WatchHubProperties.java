@@ -11,7 +11,7 @@ import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** However events come in, and watchers come, stall, resume and leave: each is told what it is to see, once, in order, without a gap; or is cut off. */
+/** For any sequence of events, and of watchers that start, stall, resume and leave: each watcher receives its events once, in order and without a gap, or is disconnected. */
 class WatchHubProperties {
     private static final List<String> NAMES = List.of("a", "a/b", "a/b/c", "ab", "b");
     private static final List<EventFilter> FILTERS = List.of(
@@ -25,7 +25,7 @@ class WatchHubProperties {
     private record Guest(EventFilter filter, EventPosition start, FakeOutput outlet, WatchHub.Watch watch) {}
 
     @Property(tries = 300)
-    void each_is_told_what_it_is_to_see_once_in_order(@ForAll long seed) {
+    void each_watcher_receives_its_events_once_and_in_order(@ForAll long seed) {
         Random random = new Random(seed);
         HubBench bench = new HubBench(32);
         List<PositionedEvent> told = new ArrayList<>();

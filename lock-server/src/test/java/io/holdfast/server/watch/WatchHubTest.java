@@ -16,7 +16,7 @@ class WatchHubTest {
     private final HubBench bench = new HubBench();
 
     @Test
-    void a_watcher_sees_what_its_name_or_prefix_stands_for_and_nothing_else() {
+    void a_watcher_receives_only_the_events_that_match_its_name_or_prefix() {
         FakeOutput name = bench.name("a/b");
         FakeOutput prefix = bench.prefix("a/");
         FakeOutput all = bench.prefix("");
@@ -38,7 +38,7 @@ class WatchHubTest {
     }
 
     @Test
-    void each_message_says_how_far_all_has_been_told() {
+    void each_message_reports_the_position_up_to_which_all_events_were_sent() {
         FakeOutput watcher = bench.prefix("a");
         bench.apply(3, ended("a"));
         assertThat(watcher.completeTo()).isEqualTo(3);
@@ -49,7 +49,7 @@ class WatchHubTest {
     }
 
     @Test
-    void who_hears_nothing_is_told_now_and_then_how_far_all_has_been_told() {
+    void an_idle_watcher_receives_progress_messages() {
         FakeOutput watcher = bench.prefix("a");
         bench.apply(9, ended("b"));
         bench.pass(Duration.ofSeconds(4));
@@ -64,7 +64,7 @@ class WatchHubTest {
     }
 
     @Test
-    void a_watcher_begins_at_any_place_that_is_still_kept_within_an_entry_too() {
+    void a_watcher_can_start_at_any_position_that_is_still_kept_even_within_an_entry() {
         bench.apply(3, ended("a"), ended("a"));
         bench.apply(5, ended("a"), ended("b"), ended("a"));
 
@@ -76,7 +76,7 @@ class WatchHubTest {
     }
 
     @Test
-    void a_place_to_come_is_waited_for() {
+    void a_watch_waits_for_a_future_position() {
         bench.apply(3, ended("a"));
         FakeOutput watcher = bench.prefixFrom("a", 6, 1);
         assertThat(watcher.completeTo()).isEqualTo(5);
@@ -89,7 +89,7 @@ class WatchHubTest {
     }
 
     @Test
-    void a_place_that_is_no_longer_kept_is_refused_with_the_first_one_that_is() {
+    void a_position_that_is_no_longer_kept_is_refused_with_the_first_available_one() {
         for (int index = 1; index <= 10; index++) {
             bench.apply(index, ended("a"));
         }
@@ -109,7 +109,7 @@ class WatchHubTest {
     }
 
     @Test
-    void who_takes_nothing_gets_it_later_in_order_and_once() {
+    void a_stalled_watcher_later_receives_its_events_once_and_in_order() {
         FakeOutput slow = new FakeOutput();
         WatchHub.Watch watch = bench.open(new EventFilter.OfPrefix("a"), Optional.empty(), slow);
         FakeOutput quick = bench.prefix("a");
@@ -129,7 +129,7 @@ class WatchHubTest {
     }
 
     @Test
-    void who_is_so_slow_that_what_is_next_falls_out_of_the_ring_is_cut_off_and_nobody_else() {
+    void only_the_watcher_whose_next_event_has_left_the_ring_buffer_is_disconnected() {
         FakeOutput slow = bench.prefix("a");
         FakeOutput quick = bench.prefix("a");
         slow.room = 0;
@@ -145,7 +145,7 @@ class WatchHubTest {
     }
 
     @Test
-    void who_does_not_take_messages_but_has_none_waiting_is_not_slow() {
+    void a_stalled_watcher_without_pending_messages_is_not_slow() {
         FakeOutput idle = bench.prefix("z");
         idle.room = 0;
         for (int index = 1; index <= 3 * HubBench.KEPT; index++) {
@@ -160,7 +160,7 @@ class WatchHubTest {
     }
 
     @Test
-    void an_event_is_written_once_and_a_message_made_once_for_all_who_see_the_same() {
+    void events_and_messages_are_encoded_once_for_all_watchers_of_the_same_events() {
         List<FakeOutput> watchers = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             watchers.add(bench.prefix("a"));
@@ -175,14 +175,14 @@ class WatchHubTest {
     }
 
     @Test
-    void what_nobody_watches_is_not_even_written() {
+    void events_without_a_watcher_are_not_encoded() {
         bench.name("b");
         bench.apply(1, ended("a"));
         assertThat(bench.encoder.eventsWritten).isZero();
     }
 
     @Test
-    void what_came_in_together_goes_out_together() {
+    void events_that_arrive_together_are_sent_together() {
         FakeOutput watcher = bench.prefix("");
         bench.store(1, ended("a"));
         bench.store(2, ended("b"));
@@ -195,7 +195,7 @@ class WatchHubTest {
     }
 
     @Test
-    void messages_are_bounded_and_an_entry_may_be_cut_in_two() {
+    void messages_have_a_size_limit_and_an_entry_may_be_split() {
         HubBench large = new HubBench(4_096);
         FakeOutput watcher = large.prefix("");
         Event[] many = new Event[2_000];
@@ -210,7 +210,7 @@ class WatchHubTest {
     }
 
     @Test
-    void when_large_messages_have_taken_what_they_may_others_wait_and_are_sent_small_ones_if_nothing_moves() {
+    void when_large_messages_use_the_whole_budget_other_watchers_wait_and_then_get_small_messages() {
         HubBench large = new HubBench(4_096, 4_096);
         List<WatchHub.Watch> watches = new ArrayList<>();
         List<FakeOutput> stuck = new ArrayList<>();
@@ -239,7 +239,7 @@ class WatchHubTest {
     }
 
     @Test
-    void who_leaves_hears_no_more_and_makes_room() {
+    void a_watcher_that_leaves_receives_no_more_events_and_frees_its_slot() {
         List<WatchHub.Watch> watches = new ArrayList<>();
         FakeOutput first = new FakeOutput();
         for (int i = 0; i < HubBench.MAX_WATCHERS; i++) {
@@ -258,7 +258,7 @@ class WatchHubTest {
     }
 
     @Test
-    void a_jump_to_a_snapshot_ends_all_watches_for_what_lies_between_was_not_told() {
+    void a_jump_to_a_snapshot_ends_all_watches_because_events_were_missed() {
         FakeOutput watcher = bench.prefix("");
         bench.apply(1, ended("a"));
         bench.hub.onReplaced(HubBench.table(50));
@@ -271,7 +271,7 @@ class WatchHubTest {
     }
 
     @Test
-    void a_node_that_is_out_of_touch_ends_its_watches_and_takes_none() {
+    void a_node_without_contact_to_the_cluster_ends_its_watches_and_accepts_none() {
         FakeOutput before = bench.prefix("");
         bench.hub.outOfTouch(Optional.of("no leader"));
         bench.settle();
@@ -285,7 +285,7 @@ class WatchHubTest {
     }
 
     @Test
-    void events_of_other_locks_cost_a_watcher_nothing_however_many_watch() {
+    void events_of_other_locks_cause_no_work_for_any_number_of_watchers() {
         HubBench large = new HubBench(64);
         FakeOutput mine = large.watch(new EventFilter.OfName(new LockName("lock/7")), Optional.empty());
         for (int i = 0; i < 90; i++) {

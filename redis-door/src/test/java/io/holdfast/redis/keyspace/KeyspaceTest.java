@@ -15,7 +15,7 @@ class KeyspaceTest {
     private static final String RELEASE =
             "if redis.call('get',KEYS[1]) == ARGV[1] then return redis.call('del',KEYS[1]) else return 0 end";
 
-    /** Writes down what the lock table is told; the lock "java" is held by a client of another protocol. */
+    /** Records the calls to the lock table; the lock "java" is held by a client of another protocol. */
     private static final class RecordingHolds implements KeyHolds {
         final List<String> calls = new ArrayList<>();
         private long token = 100;

@@ -277,7 +277,7 @@ class RedisDoorTest {
     }
 
     @Test
-    void a_client_that_breaks_the_protocol_or_a_limit_is_told_and_disconnected() throws IOException {
+    void a_client_that_breaks_the_protocol_or_a_limit_gets_an_error_and_is_disconnected() throws IOException {
         for (String bytes : List.of(
                 "*1\r\n*1\r\n$4\r\nPING\r\n",
                 "*2\r\n$3\r\nGET\r\n$-1\r\n",

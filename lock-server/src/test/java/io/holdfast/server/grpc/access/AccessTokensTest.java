@@ -55,7 +55,7 @@ class AccessTokensTest {
     }
 
     @Test
-    void a_token_that_was_taken_back_is_of_no_use_on_streams_that_are_open() throws Exception {
+    void a_removed_token_no_longer_works_on_open_streams() throws Exception {
         Replies<KeepAliveResponse> renewed = new Replies<>();
         StreamObserver<KeepAliveRequest> renewals =
                 SessionServiceGrpc.newStub(channel).keepAlive(renewed);

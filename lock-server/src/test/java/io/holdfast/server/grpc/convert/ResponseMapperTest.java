@@ -103,7 +103,7 @@ class ResponseMapperTest {
     }
 
     @Test
-    void every_answer_tells_where_it_comes_from() {
+    void every_answer_reports_its_source() {
         door.store.passTo(1_234_567);
 
         AcquireResponse response = acquire(new Outcome.Granted(HOLD));
@@ -182,7 +182,7 @@ class ResponseMapperTest {
     }
 
     @Test
-    void what_is_no_part_of_the_lock_model_is_an_error_with_a_reason() {
+    void an_outcome_outside_the_lock_model_is_an_error_with_a_reason() {
         assertFails(new Outcome.NoSuchSession(), ErrorReason.NO_SUCH_SESSION, Status.Code.NOT_FOUND);
         assertFails(new Outcome.TooLate(), ErrorReason.TOO_LATE, Status.Code.FAILED_PRECONDITION);
         assertFails(new Outcome.AlreadyAnswered(), ErrorReason.ALREADY_ANSWERED, Status.Code.FAILED_PRECONDITION);
@@ -259,7 +259,7 @@ class ResponseMapperTest {
     }
 
     @Test
-    void an_outcome_that_cannot_be_is_a_bug() {
+    void an_impossible_outcome_is_a_bug() {
         assertFails(new Outcome.SessionClosed(), ErrorReason.INTERNAL_ERROR, Status.Code.INTERNAL);
     }
 

@@ -58,7 +58,7 @@ class LeaderRouterTest {
     }
 
     @Test
-    void a_follower_passes_a_request_on_and_relays_the_answer() {
+    void a_follower_forwards_a_request_and_relays_the_answer() {
         AcquireResponse response =
                 follower.locks().acquire(Requests.acquire("a", "A").build());
 
@@ -90,7 +90,7 @@ class LeaderRouterTest {
     }
 
     @Test
-    void a_request_is_never_passed_on_twice() {
+    void a_request_is_never_forwarded_twice() {
         leader.cluster.isLedBy("n2");
         TestDoor third = door("n3", IMPATIENT);
         introduceAll();
@@ -105,7 +105,7 @@ class LeaderRouterTest {
     }
 
     @Test
-    void a_request_rides_over_an_election() throws Exception {
+    void a_request_survives_an_election() throws Exception {
         follower.cluster.hasNoLeader();
         CompletableFuture<AcquireResponse> answer = acquireLater(follower);
         assertThat(answer).isNotDone();
@@ -134,7 +134,7 @@ class LeaderRouterTest {
     }
 
     @Test
-    void a_read_is_tried_again_whatever_became_of_it() {
+    void a_read_is_retried_regardless_of_its_outcome() {
         leader.store.failNext(new NoAnswerException(Why.OUTCOME_UNKNOWN, "deposed"));
 
         GetLockResponse response = follower.locks()
@@ -157,7 +157,7 @@ class LeaderRouterTest {
     }
 
     @Test
-    void a_node_is_asked_by_another_what_feature_level_it_knows() {
+    void a_node_can_query_the_supported_feature_level_of_another_node() {
         assertThat(leader.door.featureLevelKnownBy(follower.member()))
                 .succeedsWithin(Duration.ofSeconds(10))
                 .isEqualTo(FeatureLevel.NEWEST);
@@ -179,7 +179,7 @@ class LeaderRouterTest {
     }
 
     @Test
-    void a_leader_that_cannot_be_reached_is_no_leader() {
+    void an_unreachable_leader_is_treated_as_no_leader() {
         TestDoor alone = door("n3", IMPATIENT);
         alone.cluster.add(new Cluster.Member("n9", "127.0.0.1:1", "127.0.0.1:2"));
         alone.cluster.isLedBy("n9");
@@ -191,7 +191,7 @@ class LeaderRouterTest {
     }
 
     @Test
-    void a_leader_that_dies_under_way_leaves_the_outcome_unknown() throws Exception {
+    void the_outcome_is_unknown_if_the_leader_dies_during_a_request() throws Exception {
         var unused = leader.store.answerNextLater();
         CompletableFuture<AcquireResponse> answer = acquireLater(follower);
         await().until(() -> leader.store.commandCount() == 1);
@@ -204,7 +204,7 @@ class LeaderRouterTest {
     }
 
     @Test
-    void a_leader_that_is_back_is_found_again_soon() {
+    void a_restarted_leader_is_found_again_soon() {
         int port = leader.door.port();
         leader.close();
         CompletableFuture<AcquireResponse> answer = acquireLater(follower);
@@ -218,7 +218,7 @@ class LeaderRouterTest {
     }
 
     @Test
-    void what_hangs_at_an_old_leader_is_given_up_when_there_is_a_new_one() throws Exception {
+    void a_request_that_hangs_at_an_old_leader_is_given_up_when_there_is_a_new_one() throws Exception {
         var unused = leader.store.answerNextLater();
         CompletableFuture<AcquireResponse> answer = acquireLater(follower);
         await().until(() -> leader.store.commandCount() == 1);
@@ -229,7 +229,7 @@ class LeaderRouterTest {
     }
 
     @Test
-    void what_is_under_way_to_the_leader_goes_on_when_it_is_named_again() throws Exception {
+    void a_forwarded_request_continues_when_the_same_leader_is_announced_again() throws Exception {
         CompletableFuture<Answer<Outcome>> open = leader.store.answerNextLater();
         CompletableFuture<AcquireResponse> answer = acquireLater(follower);
         await().until(() -> leader.store.commandCount() == 1);
@@ -241,7 +241,7 @@ class LeaderRouterTest {
     }
 
     @Test
-    void a_request_whose_client_is_gone_is_not_carried_out() {
+    void a_request_whose_client_is_gone_is_not_executed() {
         follower.cluster.hasNoLeader();
         StatusRuntimeException failure = failure(() -> LockServiceGrpc.newBlockingStub(follower.channel)
                 .withDeadlineAfter(60, TimeUnit.MILLISECONDS)
