@@ -1,7 +1,7 @@
 package io.holdfast.client;
 
 import io.grpc.MethodDescriptor;
-import io.holdfast.client.internal.admin.BackupReceiver;
+import io.holdfast.client.internal.admin.BackupStream;
 import io.holdfast.client.internal.admin.ClusterSurvey;
 import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
@@ -278,7 +278,7 @@ public final class ClusterAdmin {
             throws IOException, InterruptedException {
         ClusterSurvey survey = new ClusterSurvey(router, clock);
         String endpoint = nodeId.isPresent() ? survey.endpointOf(nodeId.get()) : survey.endpointForBackup();
-        return new BackupReceiver(endpoint, out, progress).receive(router.channel(endpoint));
+        return new BackupStream(endpoint, out, progress).receive(router.channel(endpoint));
     }
 
     private static List<MemberInfo> members(List<Member> members) {

@@ -21,7 +21,7 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /** Receives a backup from a node, and checks that it is complete. For one thread. */
-public final class BackupReceiver {
+public final class BackupStream {
     /** If a node sends nothing for this time, it is frozen or unreachable. Before the first data it may have to take a large snapshot. */
     private static final Duration MAX_SILENCE = Duration.ofMinutes(2);
 
@@ -38,7 +38,7 @@ public final class BackupReceiver {
      * @param endpoint the node, for error messages
      * @param out receives the file
      */
-    public BackupReceiver(String endpoint, OutputStream out, ClusterAdmin.Progress progress) {
+    public BackupStream(String endpoint, OutputStream out, ClusterAdmin.Progress progress) {
         this.endpoint = endpoint;
         this.out = out;
         this.progress = progress;
