@@ -130,6 +130,9 @@ class LockAcquirerTest {
 
         assertThat(cluster.giveUps).hasSize(1);
         assertThat(cluster.setReleases)
+                .as("a cluster at feature level 1 refuses these")
+                .isEmpty();
+        assertThat(cluster.releases)
                 .singleElement()
                 .satisfies(it -> assertThat(it.getToken()).isEqualTo(65_536));
     }

@@ -28,6 +28,7 @@ import io.holdfast.v1.GrantedAll;
 import io.holdfast.v1.Hold;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.ReleaseAllRequest;
+import io.holdfast.v1.ReleaseRequest;
 import io.holdfast.v1.RequestTag;
 import io.holdfast.v1.Want;
 import java.time.Duration;
@@ -376,17 +377,26 @@ public final class LockAcquirer {
             return request.getWantsList().stream().map(Want::getName).toList();
         }
 
+        /** A single lock needs the method for one lock, because a cluster at feature level 1 refuses the one for sets. */
         private void release(long token) throws InterruptedException {
-            ReleaseAllRequest message = ReleaseAllRequest.newBuilder()
+            if (isSet) {
+                ReleaseAllRequest.Builder message = ReleaseAllRequest.newBuilder()
+                        .setOwner(request.getOwner())
+                        .addAllNames(names())
+                        .setToken(token);
+                var unused = tags.with(tag -> router.call(
+                        LockServiceGrpc.getReleaseAllMethod(),
+                        message.setTag(tag).build(),
+                        0,
+                        GIVE_UP_TIMEOUT));
+                return;
+            }
+            ReleaseRequest.Builder message = ReleaseRequest.newBuilder()
                     .setOwner(request.getOwner())
-                    .addAllNames(names())
-                    .setToken(token)
-                    .build();
+                    .setName(request.getWants(0).getName())
+                    .setToken(token);
             var unused = tags.with(tag -> router.call(
-                    LockServiceGrpc.getReleaseAllMethod(),
-                    message.toBuilder().setTag(tag).build(),
-                    0,
-                    GIVE_UP_TIMEOUT));
+                    LockServiceGrpc.getReleaseMethod(), message.setTag(tag).build(), 0, GIVE_UP_TIMEOUT));
         }
     }
 }
