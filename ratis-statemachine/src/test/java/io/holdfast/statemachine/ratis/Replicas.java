@@ -36,6 +36,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** A cluster of real nodes in this JVM, each with a free port and its own data folder. */
 public final class Replicas implements AutoCloseable {
@@ -279,9 +280,25 @@ public final class Replicas implements AutoCloseable {
     /** Commits an entry. If the leader changes meanwhile, the entry is sent again. */
     public void commit(Command... commands) {
         Entry entry = entry(commands);
-        await().pollInterval(Duration.ofMillis(10))
-                .atMost(PATIENCE)
-                .until(() -> leader().node().append(entry).get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
+        try {
+            await().pollInterval(Duration.ofMillis(10))
+                    .atMost(PATIENCE)
+                    .until(() -> leader().node().append(entry).get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (ConditionTimeoutException e) {
+            throw new AssertionError(
+                    "nothing was committed: "
+                            + all().stream().map(Replicas::describe).toList(),
+                    e);
+        }
+    }
+
+    private static String describe(Replica replica) {
+        try {
+            return replica.id() + ": " + replica.node().waiting().orElse("member") + ", "
+                    + replica.node().status() + ", failures " + replica.recorder().fatal;
+        } catch (IOException e) {
+            return replica.id() + ": " + e;
+        }
     }
 
     /** Commits an entry of about this size that changes nothing. */
@@ -302,13 +319,22 @@ public final class Replicas implements AutoCloseable {
         return EntryCodec.encode(new Entry(leaseTimeNanos, leaseTimeNanos, List.of()));
     }
 
-    /** Waits until all running nodes have the same state, and returns it. */
+    /**
+     * Waits until all running nodes are members and have the same state, and returns it.
+     *
+     * <p>A node that starts late is removed from a new cluster and added again. It has the state before it is a member, and until then the others cannot elect a leader with its vote.
+     */
     public String agreement() {
         await().pollInterval(Duration.ofMillis(10))
                 .atMost(PATIENCE)
                 .until(() -> all().stream().map(Replica::state).distinct().count() == 1
+                        && all().stream().allMatch(Replicas::isMember)
                         && all().stream().map(Replica::appliedIndex).allMatch(index -> index > 0));
         return all().get(0).state();
+    }
+
+    private static boolean isMember(Replica replica) {
+        return replica.node().waiting().isEmpty();
     }
 
     public static Command.Acquire acquire(String lock, String owner) {
