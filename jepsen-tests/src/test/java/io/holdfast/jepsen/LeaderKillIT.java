@@ -27,7 +27,8 @@ class LeaderKillIT {
     private static final Duration GRACE = Duration.ofSeconds(2);
 
     @Test
-    void a_lock_survives_the_death_of_the_leader_and_goes_to_the_waiter_after_its_release(RealCluster cluster) throws Exception {
+    void a_lock_survives_the_death_of_the_leader_and_goes_to_the_waiter_after_its_release(RealCluster cluster)
+            throws Exception {
         String name = Names.fresh("survives");
         var client = new WireClient(() -> cluster.leader().wire());
         try (HoldfastClient library = Scenarios.library(cluster);

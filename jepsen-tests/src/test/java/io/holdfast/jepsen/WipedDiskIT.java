@@ -30,7 +30,8 @@ class WipedDiskIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Test
-    void a_wiped_follower_rejoins_automatically_under_load_with_the_same_digest(RealCluster cluster) throws IOException {
+    void a_wiped_follower_rejoins_automatically_under_load_with_the_same_digest(RealCluster cluster)
+            throws IOException {
         NodeProcess wiped = cluster.followers().getFirst();
         try (HoldfastClient library = Scenarios.library(cluster);
                 ClientLoadRun load = MixedLoad.start(MixedLoad.plan(CLIENTS), cluster, library)) {

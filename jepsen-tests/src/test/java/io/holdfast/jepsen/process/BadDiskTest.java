@@ -18,8 +18,7 @@ class BadDiskTest {
     Path folder;
 
     @Test
-    void a_sync_waits_while_the_disk_is_stalled_and_completes_afterwards()
-            throws IOException, InterruptedException {
+    void a_sync_waits_while_the_disk_is_stalled_and_completes_afterwards() throws IOException, InterruptedException {
         BadDisk.stall(folder);
         JavaCommand java = BadDisk.in(JavaCommand.likeThisJvm(), folder);
         String classes = Path.of("target", "test-classes").toAbsolutePath().toString();

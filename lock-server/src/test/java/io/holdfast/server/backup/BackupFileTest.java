@@ -165,8 +165,7 @@ class BackupFileTest {
                 "\"name\" : \"CURRENT\",    | | does not contain the field name",
                 "\"CURRENT\"                | \"empty.log\" | names the file empty.log twice",
             })
-    void a_manifest_with_invalid_content_is_refused(String right, String wrong, String problem)
-            throws IOException {
+    void a_manifest_with_invalid_content_is_refused(String right, String wrong, String problem) throws IOException {
         assertRefused(zipWith(text -> text.replace(right, Objects.requireNonNullElse(wrong, ""))), problem);
     }
 

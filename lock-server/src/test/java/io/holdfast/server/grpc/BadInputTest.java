@@ -46,7 +46,9 @@ class BadInputTest {
 
     @AfterEach
     void close() {
-        assertThat(door.store.commands).as("an invalid request does not reach the store").isEmpty();
+        assertThat(door.store.commands)
+                .as("an invalid request does not reach the store")
+                .isEmpty();
         door.close();
     }
 

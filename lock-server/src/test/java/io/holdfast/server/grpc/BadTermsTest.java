@@ -27,7 +27,9 @@ class BadTermsTest {
 
     @AfterEach
     void close() {
-        assertThat(door.store.commands).as("an invalid request does not reach the store").isEmpty();
+        assertThat(door.store.commands)
+                .as("an invalid request does not reach the store")
+                .isEmpty();
         door.close();
     }
 

@@ -161,7 +161,8 @@ class OperationsTest {
                 "n4, h:1, h:2, 3600001    | catch_up_ms | catch_up_ms is 3600001 ms; it must be 1000 to 3600000 ms",
                 "n4, h:1, h:2, -1         | catch_up_ms | catch_up_ms is -1 ms; it must be 1000 to 3600000 ms",
             })
-    void an_invalid_member_is_refused_by_the_node_that_receives_the_request(String request, String field, String message) {
+    void an_invalid_member_is_refused_by_the_node_that_receives_the_request(
+            String request, String field, String message) {
         String[] parts = request.replace("''", "").split(", ?", -1);
         StatusRuntimeException failure = failure(() -> add(
                 follower,
@@ -196,7 +197,9 @@ class OperationsTest {
         assertThat(leader.operations.asked)
                 .containsExactly("transfer to anybody", "transfer to n2", "transfer to anybody");
 
-        assertThat(transfer(follower, "", "n3")).as("n3 is no longer the leader").isEqualTo("n1");
+        assertThat(transfer(follower, "", "n3"))
+                .as("n3 is no longer the leader")
+                .isEqualTo("n1");
         assertThat(leader.operations.asked).hasSize(3);
     }
 
