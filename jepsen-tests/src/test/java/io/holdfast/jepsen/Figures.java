@@ -6,7 +6,7 @@ import java.util.Locale;
 /**
  * Durations that were measured, in ns.
  *
- * @param the name of the measurement
+ * @param what the name of the measurement
  * @param nanos at least one
  */
 record Figures(String what, List<Long> nanos) {
