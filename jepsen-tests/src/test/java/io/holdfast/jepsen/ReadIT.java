@@ -54,7 +54,7 @@ class ReadIT {
     @Test
     void a_stale_read_reports_its_maximum_age(RealCluster cluster) {
         NodeProcess follower = cluster.followers().getFirst();
-        // A follower of an idle leader receives a heartbeat every few hundred ms.
+        // A follower of an idle leader receives several heartbeats a second.
         await().until(() -> isYoungerThan(get(follower, "x", true), 1_000));
         assertThat(get(cluster.leader(), "x", true).getHeader().hasAgeMs()).isTrue();
 
