@@ -183,10 +183,10 @@ tls:
   # If it is set, clients and other members must show a certificate that this authority signed.
   # Default: none. Allowed: a PEM file, or none.
   client-ca: none
-  # TLS on the raft port. required: each connection must show the certificate of a member, which tls.ca has signed. Use
-  # this if the node listens on another address than loopback. optional: accepts connections with and without TLS; use
-  # it only while a running cluster changes to TLS. insecure: no TLS; only if a firewall or a private network lets
-  # nobody but the members reach the port.
+  # TLS on the raft port. required: each connection must show the certificate of a member, which tls.ca has signed.
+  # insecure: no TLS; only if a firewall or a private network lets nobody but the members reach the port. optional:
+  # accepts connections with and without TLS; only on a loopback address, or with tls.ca while a running cluster changes
+  # to TLS.
   # Default: optional. Allowed: required, optional or insecure.
   raft: optional
 

@@ -22,6 +22,10 @@ public final class ConfigFile {
     private static final String MEMBERS_LIMIT =
             "a list of 1 to " + ConfigKeys.MAX_MEMBERS + " members, each with id, client, raft";
 
+    /** The keys and groups of keys that the first release did not know. */
+    private static final List<String> AFTER_FIRST_RELEASE =
+            List.of("tls.raft", "bind.http", "bind.redis", "http", "redis", "clients", "audit");
+
     private final Path file;
     private final Section top;
     private final List<Problem> problems = new ArrayList<>();
@@ -141,6 +145,29 @@ public final class ConfigFile {
                 ConfigKeys.TLS_CA,
                 needed,
                 ConfigKeys.TLS_CERTIFICATE);
+        refuseOpenRaftPort();
+    }
+
+    /** Refuses a Raft port that other machines can use without a certificate, unless the file says that this is intended. */
+    private void refuseOpenRaftPort() {
+        boolean isChangingToTls = top.isSet(ConfigKeys.TLS_RAFT.name())
+                && value(ConfigKeys.TLS_CA).isPresent();
+        if (values.get(ConfigKeys.BIND_RAFT) instanceof HostPort port
+                && value(ConfigKeys.TLS_RAFT) == RaftEncryption.OPTIONAL
+                && !isChangingToTls
+                && !isForFirstRelease()) {
+            require(
+                    port.isLoopback(),
+                    ConfigKeys.TLS_RAFT,
+                    "required ('holdfast certs' makes the certificates), because any program that reaches the Raft port "
+                            + port + " could change the cluster; or insecure, if a firewall protects the port",
+                    ConfigKeys.TLS_CA);
+        }
+    }
+
+    /** Whether the first release could read this file. Such a file must keep working, so its node only warns of an open Raft port. */
+    private boolean isForFirstRelease() {
+        return AFTER_FIRST_RELEASE.stream().noneMatch(top::isSet);
     }
 
     private void requireDifferent(ConfigKey<?> key, ConfigKey<?> other) {

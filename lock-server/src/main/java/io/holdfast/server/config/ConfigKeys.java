@@ -190,9 +190,9 @@ public final class ConfigKeys {
             "required, optional or insecure",
             """
             TLS on the raft port. required: each connection must show the certificate of a member, which tls.ca has
-            signed. Use this if the node listens on another address than loopback. optional: accepts connections with
-            and without TLS; use it only while a running cluster changes to TLS. insecure: no TLS; only if a firewall or
-            a private network lets nobody but the members reach the port.""",
+            signed. insecure: no TLS; only if a firewall or a private network lets nobody but the members reach the port.
+            optional: accepts connections with and without TLS; only on a loopback address, or with tls.ca while a running
+            cluster changes to TLS.""",
             text -> Arrays.stream(RaftEncryption.values())
                     .filter(it -> it.name().toLowerCase(Locale.ROOT).equals(text))
                     .findFirst()));

@@ -1,5 +1,7 @@
 package io.holdfast.server.config;
 
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.Optional;
 
 /**
@@ -53,6 +55,15 @@ public record HostPort(String host, int port) {
         boolean isNumber = !text.isEmpty() && text.length() <= 5 && text.chars().allMatch(c -> c >= '0' && c <= '9');
         int number = isNumber ? Integer.parseInt(text) : 0;
         return number >= 1 && number <= 65_535 ? Optional.of(number) : Optional.empty();
+    }
+
+    /** {@return whether only this machine can reach the address. Looks up a host name; false if it is unknown} */
+    public boolean isLoopback() {
+        try {
+            return InetAddress.getByName(host).isLoopbackAddress();
+        } catch (UnknownHostException e) {
+            return false;
+        }
     }
 
     @Override

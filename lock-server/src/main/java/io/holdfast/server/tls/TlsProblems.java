@@ -8,8 +8,6 @@ import io.holdfast.server.health.Trouble;
 import io.holdfast.server.health.Trouble.Kind;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
@@ -26,7 +24,7 @@ public final class TlsProblems {
     /** {@return the problem if every program that reaches the Raft port can use it, and the configuration does not say that this is intended} */
     public static Optional<Trouble> openRaftPort(ServerConfig config) {
         HostPort port = config.get(ConfigKeys.BIND_RAFT);
-        if (config.get(ConfigKeys.TLS_RAFT) != RaftEncryption.OPTIONAL || isLoopback(port.host())) {
+        if (config.get(ConfigKeys.TLS_RAFT) != RaftEncryption.OPTIONAL || port.isLoopback()) {
             return Optional.empty();
         }
         boolean hasCertificates = config.get(ConfigKeys.TLS_CA).isPresent();
@@ -37,14 +35,6 @@ public final class TlsProblems {
                                 ? "as soon as all nodes have certificates"
                                 : "('holdfast certs' makes the certificates), or to insecure if a firewall protects the"
                                         + " port")));
-    }
-
-    private static boolean isLoopback(String host) {
-        try {
-            return InetAddress.getByName(host).isLoopbackAddress();
-        } catch (UnknownHostException e) {
-            return false;
-        }
     }
 
     /**

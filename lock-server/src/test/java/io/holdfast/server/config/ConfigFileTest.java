@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigFileTest {
     private static final String MINIMAL = """
@@ -71,6 +72,38 @@ class ConfigFileTest {
         assertThat(config.get(ConfigKeys.SNAPSHOT_INTERVAL)).isEqualTo(Duration.ofHours(1));
         assertThat(config.get(ConfigKeys.DISK_RESERVE)).isEqualTo(1L << 40);
         assertThat(config.get(ConfigKeys.ACCESS_TOKENS)).contains(folder.resolve("holdfast.yaml"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "bind: {raft: '0.0.0.0:7411', http: '127.0.0.1:7431'}",
+                "bind: {raft: '192.0.2.1:7411', redis: '127.0.0.1:7421'}",
+                "bind: {raft: '0.0.0.0:7411'}\naudit: {file: audit.log}",
+                "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: optional}"
+            })
+    void a_raft_port_that_is_open_to_other_machines_is_refused(String keys) throws IOException {
+        assertThat(problems(MINIMAL + keys + "\n"))
+                .singleElement()
+                .satisfies(problem -> assertThat(problem.message())
+                        .startsWith("tls.raft is ")
+                        .contains("it must be required", ":7411 could change the cluster; or insecure"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "bind: {raft: 'localhost:7411', http: '0.0.0.0:7431'}",
+                "bind: {raft: '0.0.0.0:7411', http: '0.0.0.0:7431'}\ntls: {raft: insecure}",
+                "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: required, certificate: F, key: F, ca: F}",
+                "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: optional, certificate: F, key: F, ca: F}",
+                "bind: {raft: '0.0.0.0:7411', metrics: '0.0.0.0:7441'}"
+            })
+    void a_raft_port_is_accepted_if_it_is_protected_or_open_on_purpose_or_configured_for_the_first_release(String keys)
+            throws Exception {
+        ServerConfig config = load(MINIMAL + keys.replace("F", "holdfast.yaml") + "\n");
+
+        assertThat(config.get(ConfigKeys.BIND_RAFT).port()).isEqualTo(7411);
     }
 
     @Test
