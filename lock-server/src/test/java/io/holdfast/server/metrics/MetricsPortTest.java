@@ -6,12 +6,15 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble;
@@ -75,6 +78,26 @@ class MetricsPortTest {
         metrics.replica().count(refused, table);
 
         assertThat(get("/metrics").body()).contains("holdfast_quota_reached_total 1.0");
+    }
+
+    @Test
+    void commands_and_scripts_of_redis_clients_above_a_limit_of_the_cluster_are_counted() throws Exception {
+        LockTable withKeys = new LockTable(Limits.DEFAULT.with(Limit.LOCKS, 1), List.of(ReplicatedKeyspace.TYPE));
+        List<Command> commands = List.of(
+                new Command.RaiseFeatureLevel(FeatureLevel.NEWEST),
+                redis("SET", "a", "ERR limit reached: only a value"),
+                redis("GET", "a"),
+                redis("NOSUCHCOMMAND"),
+                redis("SET", "b", "x"),
+                redis("EVAL", "return redis.call('set', KEYS[1], 'x')", "1", "c"));
+
+        metrics.replica().count(withKeys.apply(new Position(7, SECOND), commands), withKeys);
+
+        assertThat(get("/metrics").body()).contains("holdfast_quota_reached_total 2.0");
+    }
+
+    private static Command redis(String... words) {
+        return new Command.OnKeyspace(ReplicatedKeyspace.TYPE.id(), ReplicatedKeyspace.encode(List.of(words)));
     }
 
     @Test

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread safe.
  */
 public final class Keyspace {
+    static final String LIMIT_REACHED = "limit reached: ";
+    static final String SCRIPT_REFUSED = "ERR script refused, nothing was changed: ";
+
     /** Most keys that one command removes because they are due. Other due keys count as missing. */
     private static final int EXPIRY_BATCH = 1_000;
 
@@ -267,7 +270,7 @@ public final class Keyspace {
             settleChanges();
             before.forEach(this::restore);
             messages.subList(outerMessages, messages.size()).clear();
-            return new RedisReply.ErrorReply("ERR script refused, nothing was changed: " + e.getMessage());
+            return new RedisReply.ErrorReply(SCRIPT_REFUSED + e.getMessage());
         } finally {
             inScript = false;
             before.putAll(outer); // the state before the whole request counts
@@ -368,7 +371,7 @@ public final class Keyspace {
                         "ERR the lock is held by '" + other.owner() + "', which does not use the Redis protocol");
             });
             holds.limitReached(name, access.principal()).ifPresent(limit -> {
-                String problem = "limit reached: " + limit;
+                String problem = LIMIT_REACHED + limit;
                 throw inScript ? new ScriptRefusedException(problem) : new CommandException("ERR " + problem);
             });
             remove(name); // a key that is due

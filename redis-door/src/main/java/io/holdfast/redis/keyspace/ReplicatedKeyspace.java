@@ -79,6 +79,17 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
     }
 
     /**
+     * Tells whether a command or script was refused because of a limit of the cluster.
+     *
+     * @param reply its encoded reply
+     * @return whether it was; false for a transaction
+     */
+    public static boolean isOverLimit(String reply) {
+        return reply.startsWith("-ERR " + Keyspace.LIMIT_REACHED)
+                || reply.startsWith("-" + Keyspace.SCRIPT_REFUSED + Keyspace.LIMIT_REACHED);
+    }
+
+    /**
      * Decodes a reply of {@link #execute}.
      *
      * @param reply the encoded reply
