@@ -98,8 +98,8 @@ proposer:
 snapshot:
   # The node takes a snapshot after this much log, and then deletes the log before it. A smaller value saves disk space
   # and makes a restart faster; a larger one writes less. ('holdfast snapshot' takes one at once.)
-  # Default: 32MiB. Allowed: 1MiB to 1GiB.
-  log-bytes: 32MiB
+  # Default: 128MiB. Allowed: 1MiB to 1GiB.
+  log-bytes: 128MiB
   # The node also takes a snapshot after this many changed sessions, locks and waiting requests. All requests wait while
   # the changes are collected, so a large value means a longer pause.
   # Default: 65536. Allowed: 1000 to 1000000.

@@ -99,7 +99,7 @@ public final class ConfigKeys {
             queue of the same size for themselves, so that holders keep their leases under overload."""));
 
     public static final ConfigKey<Long> SNAPSHOT_LOG_BYTES =
-            add(size("snapshot.log-bytes", "32MiB", "1MiB", "1GiB", """
+            add(size("snapshot.log-bytes", "128MiB", "1MiB", "1GiB", """
             The node takes a snapshot after this much log, and then deletes the log before it. A smaller value saves
             disk space and makes a restart faster; a larger one writes less. ('holdfast snapshot' takes one at once.)"""));
 

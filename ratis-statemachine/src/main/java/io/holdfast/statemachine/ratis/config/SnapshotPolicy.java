@@ -11,8 +11,8 @@ import java.time.Duration;
  * @param keep number of snapshots to keep, ≥ 2, because a follower can be receiving the second newest
  */
 public record SnapshotPolicy(long logBytes, int changes, Duration interval, int keep) {
-    /** After 32 MiB of log or 65,536 changed records, every 10 s at most. Three snapshots are kept. */
-    public static final SnapshotPolicy DEFAULT = new SnapshotPolicy(32 << 20, 65_536, Duration.ofSeconds(10), 3);
+    /** After 128 MiB of log or 65,536 changed records, every 10 s at most. Three snapshots are kept. */
+    public static final SnapshotPolicy DEFAULT = new SnapshotPolicy(128 << 20, 65_536, Duration.ofSeconds(10), 3);
 
     /** After this multiple of the changes, the interval does not apply. */
     private static final int URGENT_FACTOR = 4;
