@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
@@ -20,6 +21,8 @@ final class ClosedLoop implements AutoCloseable {
 
     private static final int STOP_SECONDS = 30;
     private static final int PAUSE_MILLIS = 10;
+    private static final int CHECK_MILLIS = 200;
+    private static final int CALM_CHECKS = 10;
 
     /** One caller. */
     @FunctionalInterface
@@ -99,13 +102,35 @@ final class ClosedLoop implements AutoCloseable {
 
     /** Measures for some seconds from now on. */
     LoadInterval measure(double seconds) throws InterruptedException {
+        return measureDuring(() -> Thread.sleep((long) (seconds * 1_000)));
+    }
+
+    /** Measures until a fault has happened and the callers have got answers for two seconds without a gap, but at most for some seconds. */
+    LoadInterval measureOutage(int maxSeconds, BooleanSupplier hasFailed) throws InterruptedException {
+        return measureDuring(() -> {
+            long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(maxSeconds);
+            int calmChecks = 0;
+            while (calmChecks < CALM_CHECKS && end - System.nanoTime() > 0) {
+                long before = answeredAt.get();
+                Thread.sleep(CHECK_MILLIS);
+                calmChecks = hasFailed.getAsBoolean() && answeredAt.get() != before ? calmChecks + 1 : 0;
+            }
+        });
+    }
+
+    @FunctionalInterface
+    private interface Period {
+        void await() throws InterruptedException;
+    }
+
+    private LoadInterval measureDuring(Period period) throws InterruptedException {
         Histogram unused = latencies.getIntervalHistogram();
         long errorsBefore = errors.sum();
         List<Long> before =
                 IntStream.range(0, byCaller.length()).mapToObj(byCaller::get).toList();
         longestGap.set(0);
         long began = System.nanoTime();
-        Thread.sleep((long) (seconds * 1_000));
+        period.await();
         double elapsed = (System.nanoTime() - began) / 1e9;
         // There may have been no answer until the end.
         long gap = Math.max(longestGap.get(), System.nanoTime() - answeredAt.get());

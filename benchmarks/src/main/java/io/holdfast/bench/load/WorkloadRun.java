@@ -176,7 +176,7 @@ public final class WorkloadRun {
                     }
                 });
                 killer.start();
-                LoadInterval interval = loop.measure(KILL_SECONDS);
+                LoadInterval interval = loop.measureOutage(KILL_SECONDS, () -> !killer.isAlive());
                 killer.join();
                 Map<String, Double> figures = new LinkedHashMap<>();
                 figures.put("outageMs", interval.longestGapNanos() / 1e6);
