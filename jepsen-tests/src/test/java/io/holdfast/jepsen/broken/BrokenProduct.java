@@ -11,6 +11,7 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.statemachine.ratis.wire.AppendSequence;
 import java.io.IOException;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,10 +30,12 @@ import net.bytebuddy.dynamic.scaffold.TypeValidation;
 import net.bytebuddy.implementation.bytecode.assign.Assigner.Typing;
 import net.bytebuddy.matcher.ElementMatcher;
 import net.bytebuddy.pool.TypePool;
+import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 
 /** Creates a jar with changed classes of the product, which replace the original ones. The bodies of the methods in the nested classes are copied into methods of the product. */
@@ -108,15 +111,19 @@ final class BrokenProduct {
                 List.of(
                         new Change(WIRE + "AppendSequence", named("unanswered"), NothingUnanswered.class),
                         new Change(WIRE + "AppendSequence", named("begin"), ForgetsUnanswered.class),
-                        new Change(WIRE + "ReplicationGate", named("append"), AppendsAtOnce.class));
+                        new Change(WIRE + "ReplicationGate", named("append"), AppendsAtOnce.class),
+                        new Change(
+                                "io.holdfast.statemachine.ratis.config.RaftSettings",
+                                named("of"),
+                                ComposesRequests.class));
             case SNAPSHOT_SENT_FOR_EVER ->
                 List.of(
                         new Change(WIRE + "AppendSequence", named("pieceAnswered"), IndexFromReply.class),
                         new Change(WIRE + "ReplicationGate", named("install"), InstallsAtOnce.class));
             case IDLE_CONNECTIONS_STAY ->
                 List.of(
-                        new Change(WIRE + "RaftPortListener", named("makeRoom"), Skipped.class),
-                        new Change(WIRE + "RaftPortListener", isTypeInitializer(), WaitsForFirstRequest.class));
+                        new Change(WIRE + "NewConnections", named("greet"), RefusesWhenFull.class),
+                        new Change(WIRE + "NewConnections", isTypeInitializer(), WaitsForFirstRequest.class));
             case DEAD_CONNECTION_KEPT ->
                 List.of(new Change("io.holdfast.client.internal.connect.Channels", named("noAnswer"), Skipped.class));
         };
@@ -269,6 +276,28 @@ final class BrokenProduct {
             if (reply == AppendSequence.PieceReply.NOT_NEEDED) {
                 snapshotIndex = 0;
             }
+        }
+    }
+
+    /** Ratis then confirms a longer request together with a shorter one that has the same first entry. */
+    static final class ComposesRequests {
+        @Advice.OnMethodExit
+        static void exit(@Advice.Return RaftProperties properties) {
+            RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, true);
+        }
+    }
+
+    static final class RefusesWhenFull {
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+        static boolean enter(
+                @Advice.FieldValue("waiting") Map<?, ?> waiting,
+                @Advice.FieldValue("limit") int limit,
+                @Advice.Argument(0) SocketChannel channel)
+                throws IOException {
+            if (waiting.size() >= limit) {
+                channel.close();
+            }
+            return !channel.isOpen();
         }
     }
 

@@ -15,6 +15,7 @@ import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
 import io.holdfast.statemachine.ratis.snapshot.Snapshotter;
 import io.holdfast.statemachine.ratis.wire.FolderSync;
 import io.holdfast.statemachine.ratis.wire.RaftTrace;
+import io.holdfast.statemachine.ratis.wire.StoredLog;
 import io.holdfast.statemachine.snapshot.LoadedTable;
 import io.holdfast.statemachine.snapshot.SnapshotChanges;
 import io.holdfast.statemachine.snapshot.StateStore;
@@ -82,6 +83,8 @@ public final class LockStateMachine extends BaseStateMachine {
 
     // True after an entry could not be applied. Only the applying thread uses it.
     private boolean hasFailedEntry;
+
+    private volatile boolean hasLogFailed;
 
     // True after a missing leader was logged, until there is a leader again.
     private final AtomicBoolean isMissingLeaderLogged = new AtomicBoolean();
@@ -358,12 +361,22 @@ public final class LockStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Stops the node. After a failed write Ratis writes nothing more to the log and confirms nothing. */
+    /** Stops the node. After a failed write Ratis writes nothing more to the log. */
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto failed) {
+        hasLogFailed = true;
         RaftNodeConfig node = config;
         String folder = node == null ? "" : " in " + GroupFolder.of(node).current();
         fail("The log" + folder + " cannot be written: " + StartChecks.reason(cause));
+    }
+
+    /** Implements {@link StoredLog}. Ratis reports a failed write before it ends any later one. */
+    long storedIndex() throws IOException {
+        long index = getServer().join().getDivision(getGroupId()).getRaftLog().getFlushIndex();
+        if (hasLogFailed) {
+            throw new IOException("the log of this node cannot be written");
+        }
+        return index;
     }
 
     @Override

@@ -135,6 +135,7 @@ public final class RaftNode implements AutoCloseable {
                 config.self().clientAddress(),
                 config.tls(),
                 new GroupFolderSync(GroupFolder.of(config)),
+                stateMachine::storedIndex,
                 new RaftPortCounts());
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(config.nodeId()))

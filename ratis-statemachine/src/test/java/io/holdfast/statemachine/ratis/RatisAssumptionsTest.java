@@ -104,18 +104,30 @@ class RatisAssumptionsTest {
     }
 
     @Test
-    void while_the_disk_stalls_a_longer_request_with_the_same_first_entry_is_confirmed_without_being_stored()
-            throws Exception {
-        CompletableFuture<AppendEntriesReplyProto> first = later(() -> ratis.appendEntries(entries(0, 1)));
-        await().atMost(PATIENCE).until(() -> waiting.get() == 1 && logEnd() == 2);
-        CompletableFuture<AppendEntriesReplyProto> longer = later(() -> ratis.appendEntries(entries(0, 4)));
-        await().atMost(PATIENCE).until(() -> waiting.get() == 2);
-        disk.countDown();
+    void ratis_confirms_entries_that_are_only_in_memory_so_the_raft_port_checks_the_disk() throws Exception {
+        // Not through the port, like the entries of a former leader.
+        CompletableFuture<AppendEntriesReplyProto> first = later(() -> ratis.appendEntries(entries(0, 3)));
+        await().atMost(PATIENCE).until(() -> waiting.get() == 1);
 
-        assertThat(first.get().getMatchIndex()).isEqualTo(1);
-        assertThat(longer.get().getResult()).isEqualTo(AppendResult.SUCCESS);
-        assertThat(longer.get().getMatchIndex()).isEqualTo(4);
-        assertThat(logEnd()).isEqualTo(2); // which is why the transport must never let this happen
+        AppendEntriesReplyProto ofRatis = ratis.appendEntries(entries(0, 3));
+
+        assertThat(ofRatis.getResult()).isEqualTo(AppendResult.SUCCESS);
+        assertThat(ofRatis.getMatchIndex()).isEqualTo(3);
+        assertThat(division().getRaftLog().getFlushIndex()).isNegative();
+        assertThatThrownBy(() -> ask(entries(0, 3))).hasMessageContaining("still being written to the disk");
+        disk.countDown();
+        assertThat(first.get().getMatchIndex()).isEqualTo(3);
+        assertThat(ask(entries(0, 3)).getMatchIndex()).isEqualTo(3);
+    }
+
+    @Test
+    void after_a_failed_write_the_raft_port_confirms_nothing() throws Exception {
+        disk.countDown();
+        assertThat(ask(entries(0, 3)).getMatchIndex()).isEqualTo(3);
+
+        division().getStateMachine().event().notifyLogFailed(new IOException("Input/output error"), null);
+
+        assertThatThrownBy(() -> ask(entries(0, 3))).hasMessageContaining("cannot be written");
     }
 
     @Test
@@ -128,20 +140,6 @@ class RatisAssumptionsTest {
         assertThat(first.get().getMatchIndex()).isEqualTo(1);
         assertThat(longer.get().getMatchIndex()).isEqualTo(4);
         assertThat(logEnd()).isEqualTo(5);
-    }
-
-    @Test
-    void a_repeated_request_is_confirmed_with_the_first_one_and_not_before() throws Exception {
-        CompletableFuture<AppendEntriesReplyProto> first = later(() -> ratis.appendEntries(entries(0, 3)));
-        await().atMost(PATIENCE).until(() -> waiting.get() == 1);
-        CompletableFuture<AppendEntriesReplyProto> repeated = later(() -> ratis.appendEntries(entries(0, 3)));
-        await().atMost(PATIENCE).until(() -> waiting.get() == 2);
-        assertThat(repeated).isNotDone();
-        disk.countDown();
-
-        assertThat(first.get().getMatchIndex()).isEqualTo(3);
-        assertThat(repeated.get().getMatchIndex()).isEqualTo(3);
-        assertThat(logEnd()).isEqualTo(4);
     }
 
     @Test

@@ -69,9 +69,12 @@ public final class RaftSettings {
         // By default Ratis appends a second entry after each commit. This doubles the disk syncs, and the log of an
         // idle cluster grows.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
-        // Otherwise a follower that could not write an entry confirms it when the leader sends it again: it finds the
-        // entry in memory and does not check the disk (seen with Ratis 3.3.0 and a full disk). Costs some CPU time.
-        RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, true);
+        // By default a follower passes each request through two more threads, to keep requests in order.
+        // ReplicationGate already does that.
+        RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
+        // Ratis fills this much of the file with zeros in advance. With the default of 4 MiB, the entry that has to
+        // sync them waits for many milliseconds, on all nodes at once.
+        RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("256KB"));
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SEGMENT);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SEGMENT);
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, APPEND_BUFFER);

@@ -42,7 +42,7 @@ final class PeerPort implements RaftServerRpc {
     PeerPort(RaftServer server, PeerRpc.Settings settings) {
         this.settings = settings;
         this.listener = new RaftPortListener(
-                new RaftRequestHandler(server, settings.folders())::answer,
+                new RaftRequestHandler(server, settings.folders(), settings.log())::answer,
                 settings.clientAddress(),
                 settings.tls(),
                 settings.counts());

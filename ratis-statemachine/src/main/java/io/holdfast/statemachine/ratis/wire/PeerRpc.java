@@ -25,10 +25,16 @@ public final class PeerRpc implements RpcType {
      * @param clientAddress the {@code HOST:PORT} for clients, which is sent to a client that connects to this port by mistake
      * @param tls encrypts the connections and checks the certificates of other nodes
      * @param folders syncs the files of this node before other nodes rely on them
+     * @param log tells which entries this node can confirm
      * @param counts counts the connections that are closed because of a limit
      */
     public record Settings(
-            InetSocketAddress bind, String clientAddress, PeerTls tls, FolderSync folders, RaftPortCounts counts) {}
+            InetSocketAddress bind,
+            String clientAddress,
+            PeerTls tls,
+            FolderSync folders,
+            StoredLog log,
+            RaftPortCounts counts) {}
 
     /** Only for Ratis. Other classes use {@link #choose}. */
     public PeerRpc() {}

@@ -13,7 +13,6 @@ import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
-import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,8 +22,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import javax.net.ssl.SSLSocket;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
@@ -34,20 +33,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts connections of other nodes at the Raft port and answers the requests on each, one after the other, on a thread per connection. Thread safe.
+ * Answers the requests of other nodes at the Raft port, one after the other, on a thread per connection. {@link NewConnections} accepts the connections. Thread safe.
  *
  * <p>The number of connections is limited. When the limit is reached, a new connection replaces the one that has been silent for the longest time, so that idle connections cannot keep nodes from electing a leader.
  */
 final class RaftPortListener implements Closeable {
-    /** The members of a cluster need far fewer connections. */
+    /** The limit for connections with a thread, and also for new ones. The members of a cluster need far fewer. */
     static final int MAX_CONNECTIONS = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftPortListener.class);
-
-    private static final long PAUSE_NANOS = Duration.ofMillis(10).toNanos();
-
-    /** A node sends its first request right after it has connected. */
-    private static final Duration FIRST_REQUEST = Duration.ofSeconds(10);
 
     /** Nodes keep idle connections for the next request, and open a new one if theirs was closed. */
     private static final Duration NEXT_REQUEST = Duration.ofMinutes(5);
@@ -77,8 +71,7 @@ final class RaftPortListener implements Closeable {
 
     private final AtomicLong warnedOfLimitNanos = new AtomicLong(System.nanoTime() - WARNING_INTERVAL.toNanos());
     private final AtomicLong warnedOfRefusalNanos = new AtomicLong(System.nanoTime() - WARNING_INTERVAL.toNanos());
-    private volatile @Nullable ServerSocketChannel port;
-    private volatile @Nullable Thread acceptor;
+    private volatile @Nullable NewConnections port;
 
     /** A connection and when it last sent a request. */
     private static final class Connection {
@@ -117,31 +110,34 @@ final class RaftPortListener implements Closeable {
      * @throws IOException if the address cannot be used
      */
     void listen(InetSocketAddress address) throws IOException {
-        ServerSocketChannel opened = ServerSocketChannel.open();
-        port = opened;
-        opened.bind(address, MAX_CONNECTIONS);
-        acceptor = Thread.ofPlatform().daemon().name("holdfast-raft-port").start(() -> acceptAll(opened));
+        port = NewConnections.listen(address, MAX_CONNECTIONS, new Arrivals());
     }
 
-    private void acceptAll(ServerSocketChannel opened) {
-        while (opened.isOpen()) {
+    private final class Arrivals implements NewConnections.Receiver {
+        @Override
+        public void started(SocketChannel channel, int first) {
+            Connection connection = new Connection(channel);
+            if (connections.size() >= MAX_CONNECTIONS && !makeRoom()) {
+                close(connection);
+                return;
+            }
+            connections.add(connection);
             try {
-                accept(new Connection(opened.accept()));
-            } catch (IOException e) {
-                LOG.debug("No connection was accepted", e);
-                LockSupport.parkNanos(PAUSE_NANOS); // the process can have too many open files
+                threads.execute(() -> serve(connection, first));
+            } catch (RejectedExecutionException e) {
+                close(connection); // the listener is closed
             }
         }
-        threads.shutdown();
-    }
 
-    private void accept(Connection connection) {
-        if (port == null || (connections.size() >= MAX_CONNECTIONS && !makeRoom())) {
-            close(connection);
-            return;
+        @Override
+        public void replaced(SocketChannel channel) {
+            reportLimit(Optional.of(channel));
         }
-        connections.add(connection);
-        threads.execute(() -> serve(connection));
+
+        @Override
+        public void timedOut() {
+            counts.tooSlow.increment();
+        }
     }
 
     /** Closes the connection that has been idle longest, preferably one without any request. Fails if all connections wait for a reply. */
@@ -151,8 +147,7 @@ final class RaftPortListener implements Closeable {
                 .filter(connection -> !connection.isBeingAnswered)
                 .min(Comparator.<Connection, Boolean>comparing(connection -> connection.hasSentRequest)
                         .thenComparingLong(connection -> connection.lastRequestNanos - now));
-        counts.tooMany.increment();
-        warnOfLimit(leastUseful);
+        reportLimit(leastUseful.map(connection -> connection.channel));
         leastUseful.ifPresent(this::close);
         return leastUseful.isPresent();
     }
@@ -163,13 +158,14 @@ final class RaftPortListener implements Closeable {
         return now - last >= WARNING_INTERVAL.toNanos() && warnedNanos.compareAndSet(last, now);
     }
 
-    private void warnOfLimit(Optional<Connection> closed) {
+    private void reportLimit(Optional<SocketChannel> closed) {
+        counts.tooMany.increment();
         if (isWarningDue(warnedOfLimitNanos)) {
             LOG.warn(
                     "The Raft port has reached its limit of {} connections. {}. Only nodes of this cluster should"
                             + " reach this port",
                     MAX_CONNECTIONS,
-                    closed.map(connection -> "Closing the one that has been idle longest, " + connection.channel)
+                    closed.map(channel -> "Closing the one that has been idle longest, " + channel)
                             .orElse("All of them are in use, so a new one was closed"));
         }
     }
@@ -180,22 +176,15 @@ final class RaftPortListener implements Closeable {
         }
     }
 
-    private void serve(Connection connection) {
+    private void serve(Connection connection, int first) {
         SocketChannel channel = connection.channel;
         try {
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
             channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
-            channel.socket().setSoTimeout((int) FIRST_REQUEST.toMillis());
+            channel.socket().setSoTimeout((int) NewConnections.FIRST_REQUEST.toMillis());
             OutputStream out = channel.socket().getOutputStream();
-            out.write(PeerConnection.GREETING);
-            // A connection gets its large buffer when the first bytes have arrived. Otherwise a program that connects
-            // again and again fills the heap.
             InputStream unbuffered = channel.socket().getInputStream();
-            byte[] beginning = unbuffered.readNBytes(Integer.BYTES);
-            if (beginning.length < Integer.BYTES) {
-                return; // closed before a request
-            }
-            int first = ByteBuffer.wrap(beginning).getInt();
+            byte[] beginning = ByteBuffer.allocate(Integer.BYTES).putInt(first).array();
             DataInputStream in = new DataInputStream(new BufferedInputStream(
                     new SequenceInputStream(new ByteArrayInputStream(beginning), unbuffered), 1 << 16));
             if (first == HTTP2_PREFACE) {
@@ -280,30 +269,17 @@ final class RaftPortListener implements Closeable {
 
     private void close(Connection connection) {
         connections.remove(connection);
-        try {
-            connection.channel.close();
-        } catch (IOException e) {
-            LOG.debug("A connection did not close cleanly", e);
-        }
+        NewConnections.close(connection.channel);
     }
 
     /** Closes all connections and frees the port. */
     @Override
-    public void close() throws IOException {
-        ServerSocketChannel opened = port;
-        Thread accepting = acceptor;
-        port = null;
+    public void close() {
+        NewConnections opened = port;
         if (opened != null) {
             opened.close();
         }
+        threads.shutdown();
         connections.forEach(this::close);
-        if (accepting != null) {
-            // The system frees the port only when no thread waits for connections.
-            try {
-                accepting.join();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
     }
 }

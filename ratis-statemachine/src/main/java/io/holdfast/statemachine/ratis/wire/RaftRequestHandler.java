@@ -24,10 +24,10 @@ final class RaftRequestHandler {
     private final FolderSync folders;
     private final ReplicationGate replication;
 
-    RaftRequestHandler(RaftServer server, FolderSync folders) {
+    RaftRequestHandler(RaftServer server, FolderSync folders, StoredLog log) {
         this.server = server;
         this.folders = folders;
-        this.replication = new ReplicationGate(server, folders);
+        this.replication = new ReplicationGate(server, folders, log);
     }
 
     /** {@return the reply, or a refusal if Ratis fails. Everything that the reply confirms is on the disk} */

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * <p>It keeps the log of a follower correct even if a leader sends requests that Ratis handles wrongly, such as a leader of an older version, or a new leader while the disk stalls:
  *
  * <ul>
- *   <li>Ratis 3.3.0 confirms a request at once if another one with the same first index is still being written ({@code NavigableIndices.alreadyExists}), although the entries may differ.
+ *   <li>Ratis fails if two threads append entries at the same time.
+ *   <li>Ratis 3.3.0 confirms entries at once if it has them in memory ({@code SegmentedRaftLog.appendImpl}), even if they are still being written, or could not be written. They can be from an earlier request, or from the time when this node was the leader. Therefore this class checks that they are on the disk.
  *   <li>If Ratis receives a piece of a snapshot that is not the next one, it refuses it, but also assumes from then on that a snapshot is being received, and never becomes a candidate again ({@code SnapshotInstallationHandler}, {@code FollowerState.outstandingOp}). Therefore this class answers repeated pieces itself and refuses pieces out of order.
  * </ul>
  */
@@ -28,6 +29,7 @@ final class ReplicationGate {
 
     private final RaftServerProtocol ratis;
     private final FolderSync folders;
+    private final StoredLog log;
 
     // Held while Ratis works on a request. It also guards the fields below.
     private final ReentrantLock busy = new ReentrantLock(true);
@@ -35,9 +37,10 @@ final class ReplicationGate {
     private int lastPiece = -1;
     private @Nullable InstallSnapshotReplyProto lastReply;
 
-    ReplicationGate(RaftServerProtocol ratis, FolderSync folders) {
+    ReplicationGate(RaftServerProtocol ratis, FolderSync folders, StoredLog log) {
         this.ratis = ratis;
         this.folders = folders;
+        this.log = log;
     }
 
     /**
@@ -54,6 +57,10 @@ final class ReplicationGate {
         enter();
         try {
             AppendEntriesReplyProto reply = ratis.appendEntries(request);
+            if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS
+                    && log.lastIndex() < reply.getMatchIndex()) {
+                throw new BusyException();
+            }
             folders.forceLog();
             return reply;
         } finally {

@@ -2,6 +2,7 @@ package io.holdfast.statemachine.ratis.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -39,6 +40,7 @@ class PeerConnectionsTest {
     private final PeerTls tls = tls();
     private final PeerConnections connections = new PeerConnections(tls, PATIENCE);
     private final List<RaftPortListener> listeners = new ArrayList<>();
+    private final RaftPortCounts counts = new RaftPortCounts();
     private final CountDownLatch isWaiting = new CountDownLatch(1);
     private final CountDownLatch silence = new CountDownLatch(1);
     private InetSocketAddress address = new InetSocketAddress(0);
@@ -69,7 +71,7 @@ class PeerConnectionsTest {
 
     private RaftPortListener listen(Function<RaftNettyServerRequestProto, RaftNettyServerReplyProto> handler)
             throws IOException {
-        RaftPortListener listener = new RaftPortListener(handler, "127.0.0.1:7401", tls, new RaftPortCounts());
+        RaftPortListener listener = new RaftPortListener(handler, "127.0.0.1:7401", tls, counts);
         listeners.add(listener);
         listener.listen(address);
         return listener;
@@ -249,6 +251,44 @@ class PeerConnectionsTest {
             for (Socket socket : silent) {
                 socket.close();
             }
+        }
+    }
+
+    @Test
+    void a_new_connection_is_served_although_unfinished_requests_have_reached_the_limit() throws Exception {
+        listen(PeerConnectionsTest::vote);
+        List<Socket> slow = new ArrayList<>();
+        try {
+            for (int i = 0; i < RaftPortListener.MAX_CONNECTIONS + 50; i++) {
+                slow.add(new Socket(address.getAddress(), address.getPort()));
+                slow.getLast().getOutputStream().write(new byte[] {0, 0, 0, 9});
+            }
+
+            assertThat(ask(1)).isEqualTo(1);
+            await().atMost(PATIENCE).until(() -> counts.tooMany() > 50);
+        } finally {
+            for (Socket socket : slow) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
+    void a_request_that_arrives_byte_by_byte_is_answered() throws Exception {
+        listen(PeerConnectionsTest::vote);
+        try (Socket client = new Socket(address.getAddress(), address.getPort())) {
+            client.setSoTimeout((int) PATIENCE.toMillis());
+            client.setTcpNoDelay(true);
+            DataInputStream in = new DataInputStream(client.getInputStream());
+            assertThat(in.readNBytes(PeerConnection.GREETING.length)).isEqualTo(PeerConnection.GREETING);
+
+            for (byte next : Frames.of(request(7))) {
+                client.getOutputStream().write(next);
+                ask(1); // the listener reads the byte meanwhile
+            }
+
+            assertThat(RaftNettyServerReplyProto.parseFrom(Frames.read(in, Frames.LONGEST)))
+                    .isEqualTo(vote(request(7)));
         }
     }
 

@@ -27,7 +27,8 @@ class ReplicationGateTest {
     private final List<String> calls = new ArrayList<>();
     private final CountDownLatch isWriting = new CountDownLatch(1);
     private final CountDownLatch disk = new CountDownLatch(1);
-    private final ReplicationGate gate = new ReplicationGate(new Ratis(), new Forced());
+    private final ReplicationGate gate = new ReplicationGate(new Ratis(), new Forced(), () -> this.log.lastIndex());
+    private StoredLog log = () -> Long.MAX_VALUE;
 
     private final class Ratis implements RaftServerProtocol {
         @Override
@@ -96,6 +97,16 @@ class ReplicationGateTest {
         append(5);
 
         assertThat(calls).containsExactly("0 entries", "2 entries", "log forced", "5 entries", "log forced");
+    }
+
+    @Test
+    void entries_that_ratis_confirms_are_not_confirmed_until_they_are_on_the_disk() throws Exception {
+        disk.countDown();
+        log = () -> 4;
+
+        assertThatThrownBy(() -> gate.append(entries(5))).isInstanceOf(ReplicationGate.BusyException.class);
+        log = () -> 5;
+        assertThat(gate.append(entries(5)).getMatchIndex()).isEqualTo(5);
     }
 
     @Test
