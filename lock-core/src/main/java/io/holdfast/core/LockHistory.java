@@ -24,11 +24,8 @@ final class LockHistory {
     }
 
     HistoryView history(LockName name, int maxEvents) {
-        List<LoggedEvent> latestFirst = new ArrayList<>(state.events
-                .backwards()
-                .filter(it -> isOf(name, it))
-                .limit(maxEvents)
-                .toList());
+        List<LoggedEvent> latestFirst =
+                new ArrayList<>(state.events.backwards(name).limit(maxEvents).toList());
         Collections.reverse(latestFirst);
         return new HistoryView(latestFirst, state.events.firstIndex());
     }
@@ -70,8 +67,7 @@ final class LockHistory {
      */
     private HeldAt held(LockName name, long... moments) {
         List<HeldAt.PastHold> holds = new ArrayList<>();
-        state.events.stream(state.events.firstAfterIndex(moments[0] - 1))
-                .filter(it -> isOf(name, it))
+        state.events.stream(name, state.events.firstAfterIndex(moments[0] - 1))
                 .flatMap(it -> ended(it).stream())
                 .forEach(holds::add);
         Lock lock = state.lock(name);
@@ -116,9 +112,5 @@ final class LockHistory {
 
     private static long grantIndex(FencingToken token) {
         return token.value() / FencingToken.PER_ENTRY;
-    }
-
-    private static boolean isOf(LockName name, LoggedEvent it) {
-        return it.event().lock().filter(name::equals).isPresent();
     }
 }

@@ -5,6 +5,7 @@ import io.holdfast.core.command.LoggedEvent;
 import io.holdfast.core.image.ComputedList;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.StoreImage;
+import io.holdfast.core.model.LockName;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -99,14 +100,13 @@ public final class EventHistory {
     }
 
     private void removeOldest() {
-        LoggedEvent removed = at(firstOrdinal);
+        skipUpTo(ring.logIndex(firstOrdinal), ring.leaseTimeNanos(firstOrdinal));
+        if (ring.wallTimeMillis(firstOrdinal) != 0) {
+            wallTimesFromMillis = ring.wallTimeMillis(firstOrdinal);
+        }
         ring.remove(firstOrdinal);
         bytes -= sizes[ring.slot(firstOrdinal)];
         firstOrdinal++;
-        skipUpTo(removed.logIndex(), removed.leaseTimeNanos());
-        if (removed.wallTimeMillis() != 0) {
-            wallTimesFromMillis = removed.wallTimeMillis();
-        }
     }
 
     private LoggedEvent at(long ordinal) {
@@ -142,7 +142,7 @@ public final class EventHistory {
         long high = lastOrdinal + 1;
         while (low < high) {
             long middle = (low + high) >>> 1;
-            if (at(middle).logIndex() <= logIndex) {
+            if (ring.logIndex(middle) <= logIndex) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -153,9 +153,9 @@ public final class EventHistory {
 
     /** The log index of the first event after this lease time; {@link Long#MAX_VALUE} if there is none yet. */
     public long firstIndexAfterTime(long leaseTimeNanos) {
-        return stream(firstOrdinal)
-                .filter(it -> it.leaseTimeNanos() > leaseTimeNanos)
-                .mapToLong(LoggedEvent::logIndex)
+        return LongStream.rangeClosed(firstOrdinal, lastOrdinal)
+                .filter(ordinal -> ring.leaseTimeNanos(ordinal) > leaseTimeNanos)
+                .map(ring::logIndex)
                 .findFirst()
                 .orElse(Long.MAX_VALUE);
     }
@@ -171,9 +171,7 @@ public final class EventHistory {
     /** The wall time of an entry with events, in ms; 0 if unknown. */
     public long wallTimeOf(long logIndex) {
         long ordinal = firstAfterIndex(logIndex - 1);
-        return ordinal <= lastOrdinal && at(ordinal).logIndex() == logIndex
-                ? at(ordinal).wallTimeMillis()
-                : 0;
+        return ordinal <= lastOrdinal && ring.logIndex(ordinal) == logIndex ? ring.wallTimeMillis(ordinal) : 0;
     }
 
     /**
@@ -185,12 +183,12 @@ public final class EventHistory {
         LongStream.Builder moments = LongStream.builder();
         long before = wallTimesFromMillis;
         for (long ordinal = firstOrdinal; ordinal <= lastOrdinal; ordinal++) {
-            LoggedEvent next = at(ordinal);
-            if (next.wallTimeMillis() != 0) {
-                if (before <= millis && millis < next.wallTimeMillis()) {
-                    moments.add(next.logIndex());
+            long next = ring.wallTimeMillis(ordinal);
+            if (next != 0) {
+                if (before <= millis && millis < next) {
+                    moments.add(ring.logIndex(ordinal));
                 }
-                before = next.wallTimeMillis();
+                before = next;
             }
         }
         if (before <= millis && millis <= wallTimeMillis) {
@@ -216,15 +214,22 @@ public final class EventHistory {
     }
 
     /** From this ordinal on, oldest first. The ordinal must be stored, or be the next one. */
-    public Stream<LoggedEvent> stream(long ordinal) {
+    private Stream<LoggedEvent> stream(long ordinal) {
         return LongStream.rangeClosed(ordinal, lastOrdinal).mapToObj(this::at);
     }
 
-    /** Newest first. */
-    public Stream<LoggedEvent> backwards() {
-        return LongStream.rangeClosed(firstOrdinal, lastOrdinal)
-                .map(i -> firstOrdinal + lastOrdinal - i)
-                .mapToObj(this::at);
+    /** The events of one lock from this ordinal on, oldest first. */
+    public Stream<LoggedEvent> stream(LockName name, long ordinal) {
+        return of(name, LongStream.rangeClosed(ordinal, lastOrdinal));
+    }
+
+    /** The events of one lock, newest first. */
+    public Stream<LoggedEvent> backwards(LockName name) {
+        return of(name, LongStream.rangeClosed(firstOrdinal, lastOrdinal).map(i -> firstOrdinal + lastOrdinal - i));
+    }
+
+    private Stream<LoggedEvent> of(LockName name, LongStream ordinals) {
+        return ordinals.filter(ordinal -> ring.isOf(name, ordinal)).mapToObj(this::at);
     }
 
     /** Does not include the first stored index, because it depends on when the feature level was raised. */
@@ -284,8 +289,8 @@ public final class EventHistory {
             firstOrdinal = event.ordinal();
             lastOrdinal = firstOrdinal - 1;
         } else {
-            LoggedEvent before = at(lastOrdinal);
-            if (event.logIndex() < before.logIndex() || event.leaseTimeNanos() < before.leaseTimeNanos()) {
+            if (event.logIndex() < ring.logIndex(lastOrdinal)
+                    || event.leaseTimeNanos() < ring.leaseTimeNanos(lastOrdinal)) {
                 throw new IllegalArgumentException("the previous event is later");
             }
         }

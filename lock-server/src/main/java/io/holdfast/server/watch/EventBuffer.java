@@ -107,7 +107,7 @@ final class EventBuffer {
 
     private void put(long logIndex, int number, long leaseTimeNanos, long wallTimeMillis, Event event) {
         if (next - first == events.length) {
-            completeAfter = ring.get(first + 1).logIndex();
+            completeAfter = ring.logIndex(first + 1);
             first++;
         }
         ring.put(new LoggedEvent(next + 1, logIndex, leaseTimeNanos, wallTimeMillis, event));
