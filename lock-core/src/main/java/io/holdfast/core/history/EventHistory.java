@@ -90,7 +90,7 @@ public final class EventHistory {
     }
 
     private void grow() {
-        EventRing larger = ring.copy(firstOrdinal, lastOrdinal, 2 * ring.capacity());
+        EventRing larger = ring.resized(firstOrdinal, lastOrdinal, 2 * ring.capacity());
         int[] largerSizes = new int[larger.capacity()];
         for (long ordinal = firstOrdinal; ordinal <= lastOrdinal; ordinal++) {
             largerSizes[larger.slot(ordinal)] = sizes[ring.slot(ordinal)];
@@ -270,7 +270,7 @@ public final class EventHistory {
     public List<Image> take() {
         long first = firstUnsaved();
         int count = changeCount();
-        EventRing copy = ring.copy(first, lastOrdinal, Math.max(1, count));
+        EventRing copy = ring.copy(first, lastOrdinal);
         savedUpTo = lastOrdinal;
         return new ComputedList<>(count, index -> new Image.OfEvent(copy.get(first + index)));
     }

@@ -30,8 +30,12 @@ public final class EventRing {
 
     /** Creates an empty ring with at least one slot. */
     public EventRing(int capacity) {
-        pages = new long[Math.ceilDiv(capacity, PAGE_SLOTS)][];
-        objects = new Object[capacity];
+        this(new long[Math.ceilDiv(capacity, PAGE_SLOTS)][], new Object[capacity]);
+    }
+
+    private EventRing(long[] @Nullable [] pages, @Nullable Object[] objects) {
+        this.pages = pages;
+        this.objects = objects;
     }
 
     public int capacity() {
@@ -87,8 +91,20 @@ public final class EventRing {
         objects[slot(ordinal)] = null;
     }
 
-    /** {@return a new ring with the events from the first to the last ordinal} */
-    EventRing copy(long first, long last, int capacity) {
+    /** {@return a ring of the same capacity with the events from the first to the last ordinal. Copies whole pages, which is quick} */
+    EventRing copy(long first, long last) {
+        EventRing copy = new EventRing(new long[pages.length][], objects.clone());
+        long ordinal = first;
+        while (ordinal <= last) {
+            int slot = slot(ordinal);
+            copy.pages[slot / PAGE_SLOTS] = page(slot).clone();
+            ordinal += Math.min(PAGE_SLOTS - slot % PAGE_SLOTS, capacity() - slot);
+        }
+        return copy;
+    }
+
+    /** {@return a ring of another capacity with the events from the first to the last ordinal} */
+    EventRing resized(long first, long last, int capacity) {
         EventRing copy = new EventRing(capacity);
         for (long ordinal = first; ordinal <= last; ordinal++) {
             int from = slot(ordinal);

@@ -1,6 +1,7 @@
 package io.holdfast.core.history;
 
 import io.holdfast.core.image.ComputedList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;
 
@@ -69,21 +70,43 @@ final class RecentIds<V> {
 
     /** Copies the entries above an ordinal, oldest first. The list creates an element when it is read, and any thread can read it. */
     <T> List<T> copyAbove(long ordinal, EntryMapper<V, T> mapper) {
-        long from = last + 1;
-        while (from > first && (!exists(from - 1) || ordinal(from - 1) > ordinal)) {
-            from--;
+        long from = firstAbove(ordinal);
+        int start = index(from);
+        int count = (int) (last - from + 1);
+        int beforeEnd = Math.min(count, kinds.length - start);
+        return ComputedList.concat(
+                List.of(copyRange(start, start + beforeEnd, mapper), copyRange(0, count - beforeEnd, mapper)));
+    }
+
+    /** The first position with a greater ordinal. Removed entries keep their ordinals, so all are in order. */
+    private long firstAbove(long ordinal) {
+        long low = first;
+        long high = last + 1;
+        while (low < high) {
+            long middle = (low + high) >>> 1;
+            if (ordinal(middle) <= ordinal) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
         }
-        byte[] copiedKinds = new byte[(int) (last - from + 1)];
-        long[] copied = new long[FIELDS * copiedKinds.length];
+        return low;
+    }
+
+    /** Copies whole arrays, because the log waits meanwhile, and this code runs too rarely to be compiled. */
+    private <T> List<T> copyRange(int fromIndex, int toIndex, EntryMapper<V, T> mapper) {
+        byte[] copiedKinds = Arrays.copyOfRange(kinds, fromIndex, toIndex);
+        long[] copied = Arrays.copyOfRange(numbers, FIELDS * fromIndex, FIELDS * toIndex);
+        int[] existing = new int[copiedKinds.length];
         int count = 0;
-        for (long position = from; position <= last; position++) {
-            if (exists(position)) {
-                copy(position, copiedKinds, copied, count++);
+        for (int i = 0; i < copiedKinds.length; i++) {
+            if (copiedKinds[i] != 0) {
+                existing[count++] = i;
             }
         }
         return new ComputedList<>(count, index -> {
-            int at = FIELDS * index;
-            V value = packing.unpack(copiedKinds[index] - 1, copied[at + VALUE]);
+            int at = FIELDS * existing[index];
+            V value = packing.unpack(copiedKinds[existing[index]] - 1, copied[at + VALUE]);
             return mapper.map(copied[at + HIGH], copied[at + LOW], copied[at + ORDINAL], copied[at + TIME], value);
         });
     }

@@ -42,10 +42,27 @@ class EventRingTest {
             assertThat(ring.get(ordinal)).isEqualTo(all.getLast());
         }
 
-        EventRing copy = ring.copy(EVENTS - capacity + 1, EVENTS, capacity + 7);
+        for (int count : List.of(capacity, 1 + capacity / 3)) {
+            EventRing copy = ring.copy(EVENTS - count + 1, EVENTS);
+            EventRing larger = ring.resized(EVENTS - count + 1, EVENTS, capacity + 7);
 
-        assertThat(all.subList(EVENTS - capacity, EVENTS))
-                .allSatisfy(it -> assertThat(copy.get(it.ordinal())).isEqualTo(it));
+            assertThat(all.subList(EVENTS - count, EVENTS)).allSatisfy(it -> {
+                assertThat(copy.get(it.ordinal())).isEqualTo(it);
+                assertThat(larger.get(it.ordinal())).isEqualTo(it);
+            });
+        }
+    }
+
+    @Test
+    void a_copy_does_not_change_with_the_ring() {
+        EventRing ring = new EventRing(1);
+        LoggedEvent first = new LoggedEvent(1, 1, 0, event());
+        ring.put(first);
+
+        EventRing copy = ring.copy(1, 1);
+        ring.put(new LoggedEvent(2, 2, 0, event()));
+
+        assertThat(copy.get(1)).isEqualTo(first);
     }
 
     @Test
