@@ -6,6 +6,7 @@ import io.holdfast.statemachine.codec.Entry;
 import io.holdfast.statemachine.codec.EntryCodec;
 import io.holdfast.statemachine.codec.UnreadableRecordException;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.config.SnapshotPolicy;
 import io.holdfast.statemachine.ratis.config.SnapshotPolicy.ChangeCounts;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.GroupFolderSync;
@@ -22,6 +23,7 @@ import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Collection;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -139,7 +141,9 @@ public final class LockStateMachine extends BaseStateMachine {
                 storage.getStorageDir().getRoot().toPath(), node.cluster(), Limits.DEFAULT, node.keyspaces());
         store = opened;
         replaceTable(opened.load());
-        snapshotter = new Snapshotter(opened, node.snapshots(), new SnapshotSource(), System::nanoTime);
+        List<RaftNodeConfig.Member> members = node.members();
+        SnapshotPolicy policy = node.snapshots().staggered(members.indexOf(node.self()), members.size());
+        snapshotter = new Snapshotter(opened, policy, new SnapshotSource(), System::nanoTime);
     }
 
     private void replaceTable(LoadedTable loaded) {

@@ -20,6 +20,8 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
     /** History counts only after this many intervals. Collecting it is quick, and most of it is outdated within a minute and then never written. */
     private static final int HISTORY_INTERVALS = 12;
 
+    private static final int STAGGER_DIVISOR = 4;
+
     /** Rejects values that are out of range. */
     public SnapshotPolicy {
         if (logBytes < 1 || changes < 1 || keep < 2) {
@@ -35,6 +37,22 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
      * @param history finished requests, ended sessions and events
      */
     public record ChangeCounts(int live, int history) {}
+
+    /**
+     * Returns the policy for one member. All nodes apply the same log, so with equal limits they would all be busy with a snapshot at the same time.
+     *
+     * @param position the position of the member among all of them, from 0
+     * @param members their number
+     * @return a policy with up to a quarter less log, and an interval that is up to a quarter longer
+     */
+    public SnapshotPolicy staggered(int position, int members) {
+        int parts = STAGGER_DIVISOR * members;
+        return new SnapshotPolicy(
+                logBytes - logBytes / parts * position,
+                changes,
+                interval.plus(interval.multipliedBy(position).dividedBy(parts)),
+                keep);
+    }
 
     /** Returns whether a snapshot is due after this size of log entries, these changes and this time since the previous one. */
     public boolean isDue(long logged, ChangeCounts changed, long sinceNanos) {

@@ -3,11 +3,23 @@ package io.holdfast.statemachine.ratis.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SnapshotPolicyTest {
     private final SnapshotPolicy policy = new SnapshotPolicy(1_000, 100, Duration.ofNanos(50), 2);
+
+    @Test
+    void members_have_different_limits_that_are_no_looser_than_the_configured_ones() {
+        SnapshotPolicy all = new SnapshotPolicy(1_200, 50, Duration.ofSeconds(12), 3);
+
+        assertThat(all.staggered(0, 3)).isEqualTo(all);
+        assertThat(all.staggered(1, 3)).isEqualTo(new SnapshotPolicy(1_100, 50, Duration.ofSeconds(13), 3));
+        assertThat(all.staggered(2, 3)).isEqualTo(new SnapshotPolicy(1_000, 50, Duration.ofSeconds(14), 3));
+        assertThat(new SnapshotPolicy(1, 1, Duration.ZERO, 2).staggered(4, 5).logBytes())
+                .isEqualTo(1);
+    }
 
     @ParameterizedTest
     @CsvSource({
