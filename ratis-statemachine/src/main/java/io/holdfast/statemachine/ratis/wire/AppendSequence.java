@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether a leader repeats its last request to a follower, and what each reply says about the follower's log. It has no thread, clock or network, so that the fault simulation can run the same class.
  *
- * <p>A request with entries is repeated unchanged until the follower has answered it. Ratis recognizes a repeated request by the index of its first entry alone (3.3.0, {@code NavigableIndices.alreadyExists}): while the first request still waits for the disk, a longer one with the same first entry is confirmed although the follower has not stored the additional entries.
+ * <p>A request with entries is repeated unchanged until the follower has answered it. Followers of the first release recognize a repeated request by the index of its first entry alone (Ratis 3.3.0, {@code NavigableIndices.alreadyExists}): while the first request still waits for the disk, a longer one with the same first entry is confirmed although the follower has not stored the additional entries.
  *
  * <p>Only one thread may use it.
  *

@@ -9,6 +9,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,10 @@ final class ReplicationGate {
     private int lastPiece = -1;
     private @Nullable InstallSnapshotReplyProto lastReply;
 
+    // The log index of the last installed snapshot, and the last entry that was on the disk at that time.
+    private long installedIndex = -1;
+    private long storedAtInstallation = -1;
+
     ReplicationGate(RaftServerProtocol ratis, FolderSync folders, StoredLog log) {
         this.ratis = ratis;
         this.folders = folders;
@@ -58,7 +63,7 @@ final class ReplicationGate {
         try {
             AppendEntriesReplyProto reply = ratis.appendEntries(request);
             if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS
-                    && log.lastIndex() < reply.getMatchIndex()) {
+                    && storedIndex() < reply.getMatchIndex()) {
                 throw new BusyException();
             }
             folders.forceLog();
@@ -66,6 +71,12 @@ final class ReplicationGate {
         } finally {
             busy.unlock();
         }
+    }
+
+    /** When Ratis installs a snapshot, it keeps later entries, but forgets that they are on the disk. It does not write them again. */
+    private long storedIndex() throws IOException {
+        long index = log.lastIndex();
+        return index == installedIndex ? Math.max(index, storedAtInstallation) : index;
     }
 
     /**
@@ -88,8 +99,13 @@ final class ReplicationGate {
                         + " of the snapshot is not the next one that this node expects");
             }
             forgetTransfer(); // until Ratis has stored it
+            long stored = storedIndex();
             InstallSnapshotReplyProto reply = ratis.installSnapshot(request);
             if (piece.getDone()) {
+                if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
+                    installedIndex = piece.getTermIndex().getIndex();
+                    storedAtInstallation = stored;
+                }
                 folders.forceSnapshot();
             }
             transfer = piece.getRequestId();

@@ -14,6 +14,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -49,6 +50,7 @@ class ReplicationGateTest {
             calls.add(piece.getRequestId() + piece.getRequestIndex());
             return InstallSnapshotReplyProto.newBuilder()
                     .setRequestIndex(piece.getRequestIndex())
+                    .setResult(InstallSnapshotResult.SUCCESS)
                     .build();
         }
 
@@ -107,6 +109,19 @@ class ReplicationGateTest {
         assertThatThrownBy(() -> gate.append(entries(5))).isInstanceOf(ReplicationGate.BusyException.class);
         log = () -> 5;
         assertThat(gate.append(entries(5)).getMatchIndex()).isEqualTo(5);
+    }
+
+    @Test
+    void entries_that_were_on_the_disk_before_an_older_snapshot_was_installed_are_confirmed() throws Exception {
+        disk.countDown();
+        log = () -> 5;
+        gate.install(piece("a", 0, true));
+        log = () -> 0; // the index of the snapshot
+
+        assertThat(gate.append(entries(5)).getMatchIndex()).isEqualTo(5);
+        assertThatThrownBy(() -> gate.append(entries(6))).isInstanceOf(ReplicationGate.BusyException.class);
+        log = () -> 3; // a new leader has replaced them
+        assertThatThrownBy(() -> gate.append(entries(5))).isInstanceOf(ReplicationGate.BusyException.class);
     }
 
     @Test
