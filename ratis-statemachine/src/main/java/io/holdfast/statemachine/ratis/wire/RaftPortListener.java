@@ -124,8 +124,8 @@ final class RaftPortListener implements Closeable {
             connections.add(connection);
             try {
                 threads.execute(() -> serve(connection, first));
-            } catch (RejectedExecutionException e) {
-                close(connection); // the listener is closed
+            } catch (RejectedExecutionException | OutOfMemoryError e) {
+                close(connection); // the listener is closed, or the system allows no more threads
             }
         }
 
