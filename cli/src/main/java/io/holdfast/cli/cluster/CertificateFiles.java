@@ -21,7 +21,7 @@ final class CertificateFiles {
     static Map<String, List<String>> members(Path config) {
         try {
             Map<String, List<String>> members = new LinkedHashMap<>();
-            for (MemberConfig member : ConfigFile.load(config).members()) {
+            for (MemberConfig member : ConfigFile.loadWithoutNode(config).members()) {
                 members.put(
                         member.id(),
                         Stream.of(member.client(), member.raft())

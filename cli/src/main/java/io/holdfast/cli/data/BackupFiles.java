@@ -74,7 +74,7 @@ final class BackupFiles {
     static ExitCode restore(Path backup, Path config, boolean isConfirmed, OutputOptions output) {
         return with(backup, () -> {
             try {
-                ServerConfig node = ConfigFile.load(config);
+                ServerConfig node = ConfigFile.loadWithoutNode(config);
                 if (!isConfirmed) {
                     throw notConfirmed(BackupReader.verify(backup));
                 }

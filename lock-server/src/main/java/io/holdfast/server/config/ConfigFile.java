@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** Reads the configuration file of a node and reports all its problems together. */
@@ -44,10 +45,26 @@ public final class ConfigFile {
      * @throws ConfigException if the file is not valid
      */
     public static ServerConfig load(Path file) throws ConfigException {
+        return load(file, ConfigFile::refuseOpenRaftPort);
+    }
+
+    /**
+     * Reads and checks a file for a command that starts no node. It accepts an open Raft port, for which the command may be about to make the certificates.
+     *
+     * @param file the file; relative paths in it start at its own folder
+     * @return the configuration, including defaults
+     * @throws ConfigException if the file is not valid
+     */
+    public static ServerConfig loadWithoutNode(Path file) throws ConfigException {
+        return load(file, config -> {});
+    }
+
+    private static ServerConfig load(Path file, Consumer<ConfigFile> lastCheck) throws ConfigException {
         Path absolute = file.toAbsolutePath().normalize();
         YamlFile yaml = YamlFile.read(absolute);
         ConfigFile config = new ConfigFile(absolute, yaml.parse());
         List<MemberConfig> members = config.read();
+        lastCheck.accept(config);
         if (!config.problems.isEmpty()) {
             throw new ConfigException(config.problems.stream()
                     .sorted(Comparator.comparingInt(Problem::line))
@@ -145,7 +162,6 @@ public final class ConfigFile {
                 ConfigKeys.TLS_CA,
                 needed,
                 ConfigKeys.TLS_CERTIFICATE);
-        refuseOpenRaftPort();
     }
 
     /** Refuses a Raft port that other machines can use without a certificate, unless the file says that this is intended. */

@@ -82,12 +82,14 @@ class ConfigFileTest {
                 "bind: {raft: '0.0.0.0:7411'}\naudit: {file: audit.log}",
                 "bind: {raft: '0.0.0.0:7411'}\ntls: {raft: optional}"
             })
-    void a_raft_port_that_is_open_to_other_machines_is_refused(String keys) throws IOException {
+    void a_raft_port_that_is_open_to_other_machines_is_refused_only_for_a_node(String keys) throws Exception {
         assertThat(problems(MINIMAL + keys + "\n"))
                 .singleElement()
                 .satisfies(problem -> assertThat(problem.message())
                         .startsWith("tls.raft is ")
                         .contains("it must be required", ":7411 could change the cluster; or insecure"));
+        assertThat(ConfigFile.loadWithoutNode(folder.resolve("holdfast.yaml")).members())
+                .hasSize(2);
     }
 
     @ParameterizedTest
