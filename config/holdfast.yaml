@@ -97,7 +97,9 @@ proposer:
 
 snapshot:
   # The node takes a snapshot after this much log, and then deletes the log before it. A smaller value saves disk space
-  # and makes a restart faster; a larger one writes less. ('holdfast snapshot' takes one at once.)
+  # and makes a restart faster; a larger one writes less. ('holdfast snapshot' takes one at once.) Small entries count
+  # more, so that there are at most 250,000. Each node varies this key and the next two by up to a quarter, so that the
+  # nodes take their snapshots at different times.
   # Default: 128MiB. Allowed: 1MiB to 1GiB.
   log-bytes: 128MiB
   # The node also takes a snapshot after this many changed sessions, locks and waiting requests. All requests wait while
@@ -185,8 +187,8 @@ tls:
   client-ca: none
   # TLS on the raft port. required: each connection must show the certificate of a member, which tls.ca has signed.
   # insecure: no TLS; only if a firewall or a private network lets nobody but the members reach the port. optional:
-  # accepts connections with and without TLS; only on a loopback address, or with tls.ca while a running cluster changes
-  # to TLS.
+  # accepts connections with and without TLS; use it only on a loopback address, or while a running cluster changes to
+  # TLS (docs/security.md).
   # Default: optional. Allowed: required, optional or insecure.
   raft: optional
 

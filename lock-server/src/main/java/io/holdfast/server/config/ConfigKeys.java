@@ -101,7 +101,9 @@ public final class ConfigKeys {
     public static final ConfigKey<Long> SNAPSHOT_LOG_BYTES =
             add(size("snapshot.log-bytes", "128MiB", "1MiB", "1GiB", """
             The node takes a snapshot after this much log, and then deletes the log before it. A smaller value saves
-            disk space and makes a restart faster; a larger one writes less. ('holdfast snapshot' takes one at once.)"""));
+            disk space and makes a restart faster; a larger one writes less. ('holdfast snapshot' takes one at once.)
+            Small entries count more, so that there are at most 250,000. Each node varies this key and the next two by up to
+            a quarter, so that the nodes take their snapshots at different times."""));
 
     public static final ConfigKey<Integer> SNAPSHOT_CHANGES =
             add(count("snapshot.changes", "65536", 1_000, 1_000_000, """
@@ -191,8 +193,8 @@ public final class ConfigKeys {
             """
             TLS on the raft port. required: each connection must show the certificate of a member, which tls.ca has
             signed. insecure: no TLS; only if a firewall or a private network lets nobody but the members reach the port.
-            optional: accepts connections with and without TLS; only on a loopback address, or with tls.ca while a running
-            cluster changes to TLS.""",
+            optional: accepts connections with and without TLS; use it only on a loopback address, or while a running cluster
+            changes to TLS (docs/security.md).""",
             text -> Arrays.stream(RaftEncryption.values())
                     .filter(it -> it.name().toLowerCase(Locale.ROOT).equals(text))
                     .findFirst()));

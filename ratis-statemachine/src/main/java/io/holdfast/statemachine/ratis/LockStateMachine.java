@@ -141,8 +141,11 @@ public final class LockStateMachine extends BaseStateMachine {
                 storage.getStorageDir().getRoot().toPath(), node.cluster(), Limits.DEFAULT, node.keyspaces());
         store = opened;
         replaceTable(opened.load());
-        List<RaftNodeConfig.Member> members = node.members();
-        SnapshotPolicy policy = node.snapshots().staggered(members.indexOf(node.self()), members.size());
+        List<String> ids = node.members().stream()
+                .map(RaftNodeConfig.Member::nodeId)
+                .sorted()
+                .toList();
+        SnapshotPolicy policy = node.snapshots().staggered(ids.indexOf(node.nodeId()), ids.size());
         snapshotter = new Snapshotter(opened, policy, new SnapshotSource(), System::nanoTime);
     }
 

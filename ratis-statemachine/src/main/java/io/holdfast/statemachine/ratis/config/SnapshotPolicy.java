@@ -20,6 +20,9 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
     /** History counts only after this many intervals. Collecting it is quick, and most of it is outdated within a minute and then never written. */
     private static final int HISTORY_INTERVALS = 12;
 
+    /** Ratis keeps about 250 bytes of heap for each entry until a snapshot deletes it, however small the entry is. */
+    private static final int MAX_ENTRIES = 250_000;
+
     private static final int STAGGER_DIVISOR = 4;
 
     /** Rejects values that are out of range. */
@@ -43,15 +46,20 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
      *
      * @param position the position of the member among all of them, from 0
      * @param members their number
-     * @return a policy with up to a quarter less log, and an interval that is up to a quarter longer
+     * @return a policy with up to a quarter less log and changes, and an interval that is up to a quarter longer
      */
     public SnapshotPolicy staggered(int position, int members) {
         int parts = STAGGER_DIVISOR * members;
         return new SnapshotPolicy(
                 logBytes - logBytes / parts * position,
-                changes,
+                changes - changes / parts * position,
                 interval.plus(interval.multipliedBy(position).dividedBy(parts)),
                 keep);
+    }
+
+    /** {@return how much an entry of this size counts for {@link #logBytes}. Small entries count more, which limits their number} */
+    public long countedBytes(int entryBytes) {
+        return Math.max(entryBytes, Math.ceilDiv(logBytes, MAX_ENTRIES));
     }
 
     /** Returns whether a snapshot is due after this size of log entries, these changes and this time since the previous one. */

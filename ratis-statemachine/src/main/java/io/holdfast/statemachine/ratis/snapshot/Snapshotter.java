@@ -99,7 +99,7 @@ public final class Snapshotter implements AutoCloseable {
      * @param changes number of records that have changed since the last snapshot
      */
     public void applied(int bytes, SnapshotPolicy.ChangeCounts changes) {
-        long logged = logBytes.addAndGet(bytes);
+        long logged = logBytes.addAndGet(policy.countedBytes(bytes));
         long now = nanoTime.getAsLong();
         if (policy.isDue(logged, changes, now - lastChangesNanos)
                 && now - notBeforeNanos >= 0

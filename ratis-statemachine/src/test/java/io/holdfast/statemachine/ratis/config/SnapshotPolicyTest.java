@@ -11,11 +11,21 @@ class SnapshotPolicyTest {
     private final SnapshotPolicy policy = new SnapshotPolicy(1_000, 100, Duration.ofNanos(50), 2);
 
     @Test
+    void a_snapshot_is_due_after_250_000_entries_even_if_they_are_small_and_change_nothing() {
+        SnapshotPolicy usual = SnapshotPolicy.DEFAULT;
+        SnapshotPolicy.ChangeCounts none = new SnapshotPolicy.ChangeCounts(0, 0);
+
+        assertThat(usual.isDue(249_000 * usual.countedBytes(70), none, 0)).isFalse();
+        assertThat(usual.isDue(250_000 * usual.countedBytes(70), none, 0)).isTrue();
+        assertThat(usual.countedBytes(4_096)).isEqualTo(4_096);
+    }
+
+    @Test
     void members_have_different_limits_that_are_no_looser_than_the_configured_ones() {
-        SnapshotPolicy all = new SnapshotPolicy(1_200, 50, Duration.ofSeconds(12), 3);
+        SnapshotPolicy all = new SnapshotPolicy(1_200, 60, Duration.ofSeconds(12), 3);
 
         assertThat(all.staggered(0, 3)).isEqualTo(all);
-        assertThat(all.staggered(1, 3)).isEqualTo(new SnapshotPolicy(1_100, 50, Duration.ofSeconds(13), 3));
+        assertThat(all.staggered(1, 3)).isEqualTo(new SnapshotPolicy(1_100, 55, Duration.ofSeconds(13), 3));
         assertThat(all.staggered(2, 3)).isEqualTo(new SnapshotPolicy(1_000, 50, Duration.ofSeconds(14), 3));
         assertThat(new SnapshotPolicy(1, 1, Duration.ZERO, 2).staggered(4, 5).logBytes())
                 .isEqualTo(1);
