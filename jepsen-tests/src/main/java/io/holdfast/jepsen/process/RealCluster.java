@@ -127,6 +127,9 @@ public final class RealCluster implements AutoCloseable {
                 + node.raftAddress() + "\n"));
         config.append("bind:\n  client: " + site.listens().endpoint() + "\n  raft: "
                 + site.listens().raftAddress() + "\n  redis: " + site.listens().redisAddress() + "\n");
+        if (!site.listens().host().equals("127.0.0.1")) {
+            config.append("tls:\n  raft: insecure\n"); // only this machine reaches its network namespaces
+        }
         try {
             Files.createDirectories(home);
             Files.writeString(file, config + nodeSettings);
