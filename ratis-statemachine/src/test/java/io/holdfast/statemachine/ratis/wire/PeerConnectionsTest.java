@@ -30,6 +30,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends requests over real connections to a listener with fixed answers. */
 class PeerConnectionsTest {
@@ -40,6 +42,7 @@ class PeerConnectionsTest {
     private final PeerTls tls = tls();
     private final PeerConnections connections = new PeerConnections(tls, PATIENCE);
     private final List<RaftPortListener> listeners = new ArrayList<>();
+    private final List<Socket> idle = new ArrayList<>();
     private final RaftPortCounts counts = new RaftPortCounts();
     private final CountDownLatch isWaiting = new CountDownLatch(1);
     private final CountDownLatch silence = new CountDownLatch(1);
@@ -64,6 +67,9 @@ class PeerConnectionsTest {
     void close() throws IOException {
         silence.countDown();
         connections.close();
+        for (Socket socket : idle) {
+            socket.close();
+        }
         for (RaftPortListener listener : listeners) {
             listener.close();
         }
@@ -237,40 +243,25 @@ class PeerConnectionsTest {
         assertThat(ask(1)).isEqualTo(1);
     }
 
-    @Test
-    void a_new_connection_is_served_although_idle_ones_have_reached_the_limit() throws Exception {
-        listen(PeerConnectionsTest::vote);
-        List<Socket> silent = new ArrayList<>();
-        try {
-            for (int i = 0; i < RaftPortListener.MAX_CONNECTIONS + 50; i++) {
-                silent.add(new Socket(address.getAddress(), address.getPort()));
-            }
-
-            assertThat(ask(1)).isEqualTo(1);
-        } finally {
-            for (Socket socket : silent) {
-                socket.close();
+    /** Opens 50 connections more than the port keeps, and waits until it has closed that many. */
+    private void exceedLimit(boolean beginsRequests) throws IOException {
+        for (int i = 0; i < RaftPortListener.MAX_CONNECTIONS + 50; i++) {
+            idle.add(new Socket(address.getAddress(), address.getPort()));
+            if (beginsRequests) {
+                idle.getLast().getOutputStream().write(new byte[] {0, 0, 0, 9});
             }
         }
+        await().atMost(PATIENCE).until(() -> counts.tooMany() >= 50);
     }
 
-    @Test
-    void a_new_connection_is_served_although_unfinished_requests_have_reached_the_limit() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_new_connection_is_served_although_idle_ones_have_reached_the_limit(boolean beginsRequests) throws Exception {
         listen(PeerConnectionsTest::vote);
-        List<Socket> slow = new ArrayList<>();
-        try {
-            for (int i = 0; i < RaftPortListener.MAX_CONNECTIONS + 50; i++) {
-                slow.add(new Socket(address.getAddress(), address.getPort()));
-                slow.getLast().getOutputStream().write(new byte[] {0, 0, 0, 9});
-            }
+        exceedLimit(beginsRequests);
 
-            assertThat(ask(1)).isEqualTo(1);
-            await().atMost(PATIENCE).until(() -> counts.tooMany() > 50);
-        } finally {
-            for (Socket socket : slow) {
-                socket.close();
-            }
-        }
+        assertThat(ask(1)).isEqualTo(1);
+        await().atMost(PATIENCE).until(() -> counts.tooMany() > 50);
     }
 
     @Test
@@ -292,24 +283,16 @@ class PeerConnectionsTest {
         }
     }
 
-    @Test
-    void idle_connections_do_not_replace_one_that_was_used() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void idle_connections_do_not_replace_one_that_was_used(boolean beginsRequests) throws Exception {
         listen(PeerConnectionsTest::vote);
-        List<Socket> silent = new ArrayList<>();
         try (PeerConnection used = PeerConnection.open("127.0.0.1:" + address.getPort(), tls, PATIENCE)) {
             used.ask(request(1), PATIENCE);
-            for (int i = 0; i < RaftPortListener.MAX_CONNECTIONS + 50; i++) {
-                silent.add(new Socket(address.getAddress(), address.getPort()));
-            }
-            // Connections are accepted in order. When the last one has its greeting, all others have been accepted.
-            assertThat(silent.getLast().getInputStream().readNBytes(4)).isEqualTo(PeerConnection.GREETING);
+            exceedLimit(beginsRequests);
 
             assertThat(used.ask(request(2), PATIENCE).getRequestVoteReply().getTerm())
                     .isEqualTo(2);
-        } finally {
-            for (Socket socket : silent) {
-                socket.close();
-            }
         }
     }
 
