@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.util.IOUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,17 +32,17 @@ final class NewConnections implements Closeable {
 
     /** Receives the connections. It is called on the thread that accepts them, and must not block. */
     interface Receiver {
-        /** Takes over a connection in blocking mode, of which these four bytes have been read. */
-        void started(SocketChannel channel, int beginning);
+        /** Receives a connection in blocking mode, and its first four bytes, which have already been read. */
+        void started(SocketChannel channel, int firstBytes);
 
         /** Reports a connection that is closed to make room for a new one. */
         void replaced(SocketChannel channel);
 
-        /** Reports that a connection is closed because it has sent too little. */
+        /** Reports that a connection is closed because it has not sent four bytes in time. */
         void timedOut();
     }
 
-    private record Greeted(long deadlineNanos, ByteBuffer beginning) {}
+    private record WaitingConnection(long deadlineNanos, ByteBuffer firstBytes) {}
 
     private final ServerSocketChannel port;
     private final Selector selector;
@@ -51,7 +52,7 @@ final class NewConnections implements Closeable {
             Thread.ofPlatform().daemon().name("holdfast-raft-port").unstarted(this::run);
 
     /** Oldest first. */
-    private final SequencedMap<SocketChannel, Greeted> waiting = new LinkedHashMap<>();
+    private final SequencedMap<SocketChannel, WaitingConnection> waiting = new LinkedHashMap<>();
 
     private volatile boolean isClosed;
 
@@ -77,7 +78,7 @@ final class NewConnections implements Closeable {
             connections.thread.start();
             return connections;
         } catch (IOException | RuntimeException e) {
-            close(port);
+            IOUtils.cleanup(LOG, port);
             throw e;
         }
     }
@@ -92,9 +93,8 @@ final class NewConnections implements Closeable {
                 }
             }
         } finally {
-            waiting.keySet().forEach(NewConnections::close);
-            close(port);
-            close(selector); // the system frees the port only now
+            waiting.keySet().forEach(channel -> IOUtils.cleanup(LOG, channel));
+            IOUtils.cleanup(LOG, port, selector); // the system frees the port only when both are closed
         }
     }
 
@@ -106,7 +106,7 @@ final class NewConnections implements Closeable {
                 return TimeUnit.NANOSECONDS.toMillis(leftNanos) + 1;
             }
             receiver.timedOut();
-            close(waiting.pollFirstEntry().getKey());
+            IOUtils.cleanup(LOG, waiting.pollFirstEntry().getKey());
         }
         return 0;
     }
@@ -117,7 +117,8 @@ final class NewConnections implements Closeable {
             return;
         }
         try {
-            // Only one in each round, so that a burst of new connections cannot replace one whose bytes have arrived.
+            // Accepts only one in each round. Otherwise many new connections could replace one whose bytes have
+            // arrived.
             SocketChannel accepted = port.accept();
             if (accepted != null) {
                 greet(accepted);
@@ -131,7 +132,7 @@ final class NewConnections implements Closeable {
         if (waiting.size() >= limit) {
             SocketChannel oldest = waiting.pollFirstEntry().getKey();
             receiver.replaced(oldest);
-            close(oldest);
+            IOUtils.cleanup(LOG, oldest);
         }
         try {
             channel.configureBlocking(false);
@@ -139,49 +140,42 @@ final class NewConnections implements Closeable {
             channel.register(selector, SelectionKey.OP_READ);
             waiting.put(
                     channel,
-                    new Greeted(System.nanoTime() + FIRST_REQUEST.toNanos(), ByteBuffer.allocate(Integer.BYTES)));
+                    new WaitingConnection(
+                            System.nanoTime() + FIRST_REQUEST.toNanos(), ByteBuffer.allocate(Integer.BYTES)));
         } catch (IOException e) {
             LOG.debug("A connection has ended", e);
-            close(channel);
+            IOUtils.cleanup(LOG, channel);
         }
     }
 
     private void read(SelectionKey key, SocketChannel channel) {
-        Greeted greeted = waiting.get(channel);
-        if (greeted == null) {
+        WaitingConnection connection = waiting.get(channel);
+        if (connection == null) {
             return; // it was replaced in this round
         }
         try {
-            if (channel.read(greeted.beginning) < 0) {
-                forget(channel);
-            } else if (!greeted.beginning.hasRemaining()) {
+            if (channel.read(connection.firstBytes) < 0) {
+                drop(channel);
+            } else if (!connection.firstBytes.hasRemaining()) {
                 key.cancel();
                 channel.configureBlocking(true);
                 waiting.remove(channel);
-                receiver.started(channel, greeted.beginning.getInt(0));
+                receiver.started(channel, connection.firstBytes.getInt(0));
             }
         } catch (IOException e) {
             LOG.debug("A connection has ended", e);
-            forget(channel);
+            drop(channel);
         }
     }
 
-    private void forget(SocketChannel channel) {
+    private void drop(SocketChannel channel) {
         waiting.remove(channel);
-        close(channel);
+        IOUtils.cleanup(LOG, channel);
     }
 
     private static void pauseAfter(IOException failure) {
         LOG.debug("No connection was accepted", failure);
         LockSupport.parkNanos(PAUSE.toNanos()); // the process can have too many open files
-    }
-
-    static void close(Closeable resource) {
-        try {
-            resource.close();
-        } catch (IOException e) {
-            LOG.debug("{} did not close cleanly", resource, e);
-        }
     }
 
     /** Closes the connections that wait here and frees the port. The receiver is not called afterwards, unless this thread is interrupted. */

@@ -28,6 +28,7 @@ import java.util.function.Function;
 import javax.net.ssl.SSLSocket;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
+import org.apache.ratis.util.IOUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * <p>The number of connections is limited. When the limit is reached, a new connection replaces the one that has been silent for the longest time, so that idle connections cannot keep nodes from electing a leader.
  */
 final class RaftPortListener implements Closeable {
-    /** The limit for connections with a thread, and also for new ones. The members of a cluster need far fewer. */
+    /** The port keeps this many connections that have begun a request, and the same number of silent ones. The members of a cluster need far fewer. */
     static final int MAX_CONNECTIONS = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftPortListener.class);
@@ -110,12 +111,12 @@ final class RaftPortListener implements Closeable {
      * @throws IOException if the address cannot be used
      */
     void listen(InetSocketAddress address) throws IOException {
-        port = NewConnections.listen(address, MAX_CONNECTIONS, new Arrivals());
+        port = NewConnections.listen(address, MAX_CONNECTIONS, new ConnectionReceiver());
     }
 
-    private final class Arrivals implements NewConnections.Receiver {
+    private final class ConnectionReceiver implements NewConnections.Receiver {
         @Override
-        public void started(SocketChannel channel, int first) {
+        public void started(SocketChannel channel, int firstBytes) {
             Connection connection = new Connection(channel);
             if (connections.size() >= MAX_CONNECTIONS && !makeRoom()) {
                 close(connection);
@@ -123,7 +124,7 @@ final class RaftPortListener implements Closeable {
             }
             connections.add(connection);
             try {
-                threads.execute(() -> serve(connection, first));
+                threads.execute(() -> serve(connection, firstBytes));
             } catch (RejectedExecutionException | OutOfMemoryError e) {
                 close(connection); // the listener is closed, or the system allows no more threads
             }
@@ -176,7 +177,7 @@ final class RaftPortListener implements Closeable {
         }
     }
 
-    private void serve(Connection connection, int first) {
+    private void serve(Connection connection, int firstBytes) {
         SocketChannel channel = connection.channel;
         try {
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
@@ -184,13 +185,14 @@ final class RaftPortListener implements Closeable {
             channel.socket().setSoTimeout((int) NewConnections.FIRST_REQUEST.toMillis());
             OutputStream out = channel.socket().getOutputStream();
             InputStream unbuffered = channel.socket().getInputStream();
-            byte[] beginning = ByteBuffer.allocate(Integer.BYTES).putInt(first).array();
+            byte[] beginning =
+                    ByteBuffer.allocate(Integer.BYTES).putInt(firstBytes).array();
             DataInputStream in = new DataInputStream(new BufferedInputStream(
                     new SequenceInputStream(new ByteArrayInputStream(beginning), unbuffered), 1 << 16));
-            if (first == HTTP2_PREFACE) {
+            if (firstBytes == HTTP2_PREFACE) {
                 sendAndClose(
                         channel, in, out, ("HOLDFAST-CLIENT " + clientAddress + "\n").getBytes(StandardCharsets.UTF_8));
-            } else if (tls.isEnabled() && first >>> 24 == TLS_HANDSHAKE) {
+            } else if (tls.isEnabled() && firstBytes >>> 24 == TLS_HANDSHAKE) {
                 SSLSocket encrypted = acceptTls(connection, in);
                 encrypted.getOutputStream().write(PeerConnection.GREETING);
                 answerAll(
@@ -269,7 +271,7 @@ final class RaftPortListener implements Closeable {
 
     private void close(Connection connection) {
         connections.remove(connection);
-        NewConnections.close(connection.channel);
+        IOUtils.cleanup(LOG, connection.channel);
     }
 
     /** Closes all connections and frees the port. */
