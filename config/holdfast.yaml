@@ -97,9 +97,9 @@ proposer:
 
 snapshot:
   # The node takes a snapshot after this much log, and then deletes the log before it. A smaller value saves disk space
-  # and makes a restart faster; a larger one writes less. ('holdfast snapshot' takes one at once.) Small entries count
-  # more, so that there are at most 250,000. Each node varies this key and the next two by up to a quarter, so that the
-  # nodes take their snapshots at different times.
+  # and makes a restart faster; a larger one writes less. ('holdfast snapshot' takes one at once.) The node also takes a
+  # snapshot after 250,000 log entries. Each node varies snapshot.log-bytes, snapshot.changes and snapshot.interval by
+  # up to a quarter, so that the nodes take their snapshots at different times.
   # Default: 128MiB. Allowed: 1MiB to 1GiB.
   log-bytes: 128MiB
   # The node also takes a snapshot after this many changed sessions, locks and waiting requests. All requests wait while

@@ -22,7 +22,7 @@ final class ClosedLoop implements AutoCloseable {
     private static final int STOP_SECONDS = 30;
     private static final int PAUSE_MILLIS = 10;
     private static final int CHECK_MILLIS = 200;
-    private static final int CALM_CHECKS = 10;
+    private static final int CHECKS_WITH_ANSWERS = 10;
 
     /** One caller. */
     @FunctionalInterface
@@ -105,15 +105,15 @@ final class ClosedLoop implements AutoCloseable {
         return measureDuring(() -> Thread.sleep((long) (seconds * 1_000)));
     }
 
-    /** Measures until a fault has happened and the callers have got answers for two seconds without a gap, but at most for some seconds. */
+    /** Measures until a fault has happened and the callers have then received answers for two seconds. Ends after {@code maxSeconds} at the latest. */
     LoadInterval measureOutage(int maxSeconds, BooleanSupplier hasFailed) throws InterruptedException {
         return measureDuring(() -> {
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(maxSeconds);
-            int calmChecks = 0;
-            while (calmChecks < CALM_CHECKS && end - System.nanoTime() > 0) {
+            int checksWithAnswers = 0;
+            while (checksWithAnswers < CHECKS_WITH_ANSWERS && end - System.nanoTime() > 0) {
                 long before = answeredAt.get();
                 Thread.sleep(CHECK_MILLIS);
-                calmChecks = hasFailed.getAsBoolean() && answeredAt.get() != before ? calmChecks + 1 : 0;
+                checksWithAnswers = hasFailed.getAsBoolean() && answeredAt.get() != before ? checksWithAnswers + 1 : 0;
             }
         });
     }

@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores events by their ordinal in a fixed number of slots. An event replaces the one whose ordinal is lower by the capacity. Not thread safe.
+ * Stores events by their ordinal in a fixed number of slots. An event replaces the one whose ordinal is lower by the capacity. Callers must not read an event that was replaced or removed. Not thread safe.
  *
  * <p>Log positions and most events are kept in arrays of numbers instead of objects, because the garbage collector copies each object that stays for some seconds.
  */
@@ -58,12 +58,12 @@ public final class EventRing {
         objects[slot] = label.isPresent() ? label.get() : added.event();
     }
 
-    /** {@return the event with an ordinal. Here and in the other methods, it must not have been replaced or removed} */
+    /** {@return the event with an ordinal} */
     public LoggedEvent get(long ordinal) {
         int slot = slot(ordinal);
         Event event = objects[slot] instanceof String label
                 ? PackedEvent.unpack(page(slot), start(slot) + EVENT, label)
-                : unpackedEvent(slot);
+                : wholeEvent(slot);
         return new LoggedEvent(ordinal, logIndex(ordinal), leaseTimeNanos(ordinal), wallTimeMillis(ordinal), event);
     }
 
@@ -84,7 +84,7 @@ public final class EventRing {
         int slot = slot(ordinal);
         return objects[slot] instanceof String
                 ? PackedEvent.isOf(name, page(slot), start(slot) + EVENT)
-                : unpackedEvent(slot).lock().filter(name::equals).isPresent();
+                : wholeEvent(slot).lock().filter(name::equals).isPresent();
     }
 
     void remove(long ordinal) {
@@ -119,7 +119,7 @@ public final class EventRing {
         return copy;
     }
 
-    private Event unpackedEvent(int slot) {
+    private Event wholeEvent(int slot) {
         return (Event) Objects.requireNonNull(objects[slot]);
     }
 

@@ -16,7 +16,7 @@ import java.util.Optional;
  * <p>The numbers are a header, the token, the name, and the owner. A text has eight characters in each number, and a session needs two numbers.
  */
 final class PackedEvent {
-    /** The count of numbers for each event. With the owner that clients generate, a name can have 56 characters. */
+    /** The count of numbers for each event. This is enough for a UUID as the owner and a name of 56 characters. */
     static final int LENGTH = 14;
 
     private static final int TOKEN = 1;
@@ -27,7 +27,7 @@ final class PackedEvent {
     private static final int NAME_LENGTH = 1;
     private static final int OWNER_LENGTH = 2;
 
-    /** The kind of an ended hold is the position of its reason in {@link #REASONS}. */
+    /** The kind of an event that starts a hold. If an event ends a hold, its kind is the index of the reason in {@link #REASONS}. */
     private static final int ACQUIRED = 0xFF;
 
     private static final List<EndReason> REASONS = List.of(EndReason.values());
@@ -37,7 +37,7 @@ final class PackedEvent {
     private PackedEvent() {}
 
     /**
-     * Writes an event to the numbers from an index on.
+     * Writes an event to {@link #LENGTH} numbers of an array, starting at an index.
      *
      * @return its label; empty if the event cannot be converted, which leaves the numbers undefined
      */
@@ -91,7 +91,7 @@ final class PackedEvent {
         return allBits <= BYTE_MASK;
     }
 
-    /** {@return the event that was written to the numbers from an index on} */
+    /** {@return the event that starts at an index of an array} */
     static Event unpack(long[] from, int at, String label) {
         int kind = byteOf(from[at], KIND);
         int nameLength = byteOf(from[at], NAME_LENGTH);
@@ -107,7 +107,7 @@ final class PackedEvent {
                 : new Event.HoldEnded(name, owner, label, token, REASONS.get(kind));
     }
 
-    /** {@return whether the event in the numbers from an index on belongs to a lock. Creates no objects} */
+    /** {@return whether the event that starts at an index of an array belongs to a lock. Creates no objects} */
     static boolean isOf(LockName name, long[] from, int at) {
         String text = name.value();
         if (byteOf(from[at], NAME_LENGTH) != text.length()) {

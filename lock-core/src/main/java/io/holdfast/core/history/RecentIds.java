@@ -93,7 +93,7 @@ final class RecentIds<V> {
         return low;
     }
 
-    /** Copies whole arrays, because the log waits meanwhile, and this code runs too rarely to be compiled. */
+    /** Copies ranges of the arrays. No log entry is applied meanwhile, and a loop over all fields would be slow, because it runs too rarely to be compiled. */
     private <T> List<T> copyRange(int fromIndex, int toIndex, EntryMapper<V, T> mapper) {
         byte[] copiedKinds = Arrays.copyOfRange(kinds, fromIndex, toIndex);
         long[] copied = Arrays.copyOfRange(numbers, FIELDS * fromIndex, FIELDS * toIndex);

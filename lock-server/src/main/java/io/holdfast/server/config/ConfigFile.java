@@ -49,7 +49,7 @@ public final class ConfigFile {
     }
 
     /**
-     * Reads and checks a file for a command that starts no node. It accepts an open Raft port, for which the command may be about to make the certificates.
+     * Reads and checks a file for a command that starts no node. It accepts an open Raft port, because {@code holdfast certs} must work before the port has certificates.
      *
      * @param file the file; relative paths in it start at its own folder
      * @return the configuration, including defaults
@@ -175,8 +175,9 @@ public final class ConfigFile {
             require(
                     port.isLoopback(),
                     ConfigKeys.TLS_RAFT,
-                    "required ('holdfast certs' makes the certificates), because any program that reaches the Raft port "
-                            + port + " could change the cluster; or insecure, if a firewall protects the port",
+                    "required or insecure, because any program that reaches the Raft port " + port
+                            + " can change the cluster. For required, 'holdfast certs' makes the certificates."
+                            + " Use insecure only if a firewall protects the port",
                     ConfigKeys.TLS_CA);
         }
     }

@@ -102,8 +102,9 @@ public final class ConfigKeys {
             add(size("snapshot.log-bytes", "128MiB", "1MiB", "1GiB", """
             The node takes a snapshot after this much log, and then deletes the log before it. A smaller value saves
             disk space and makes a restart faster; a larger one writes less. ('holdfast snapshot' takes one at once.)
-            Small entries count more, so that there are at most 250,000. Each node varies this key and the next two by up to
-            a quarter, so that the nodes take their snapshots at different times."""));
+            The node also takes a snapshot after 250,000 log entries. Each node varies snapshot.log-bytes,
+            snapshot.changes and snapshot.interval by up to a quarter, so that the nodes take their snapshots at
+            different times."""));
 
     public static final ConfigKey<Integer> SNAPSHOT_CHANGES =
             add(count("snapshot.changes", "65536", 1_000, 1_000_000, """

@@ -87,7 +87,7 @@ class ConfigFileTest {
                 .singleElement()
                 .satisfies(problem -> assertThat(problem.message())
                         .startsWith("tls.raft is ")
-                        .contains("it must be required", ":7411 could change the cluster; or insecure"));
+                        .contains("it must be required or insecure", ":7411 can change the cluster", "holdfast certs"));
         assertThat(ConfigFile.loadWithoutNode(folder.resolve("holdfast.yaml")).members())
                 .hasSize(2);
     }

@@ -377,7 +377,7 @@ public final class LockStateMachine extends BaseStateMachine {
         fail("The log" + folder + " cannot be written: " + StartChecks.reason(cause));
     }
 
-    /** Implements {@link StoredLog}. Ratis reports a failed write before it ends any later one. */
+    /** Implements {@link StoredLog}. Ratis reports a failed write before it completes a later write. */
     long storedIndex() throws IOException {
         long index = getServer().join().getDivision(getGroupId()).getRaftLog().getFlushIndex();
         if (hasLogFailed) {

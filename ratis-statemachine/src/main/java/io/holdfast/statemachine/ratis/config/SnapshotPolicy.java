@@ -20,9 +20,10 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
     /** History counts only after this many intervals. Collecting it is quick, and most of it is outdated within a minute and then never written. */
     private static final int HISTORY_INTERVALS = 12;
 
-    /** Ratis keeps about 250 bytes of heap for each entry until a snapshot deletes it, however small the entry is. */
+    /** Ratis keeps several objects in memory for each entry, even for a small one, until a snapshot deletes the entry. */
     private static final int MAX_ENTRIES = 250_000;
 
+    /** The limits of the members differ by less than a quarter. */
     private static final int STAGGER_DIVISOR = 4;
 
     /** Rejects values that are out of range. */
@@ -45,7 +46,7 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
      * Returns the policy for one member. All nodes apply the same log, so with equal limits they would all be busy with a snapshot at the same time.
      *
      * @param position the position of the member among all of them, from 0
-     * @param members their number
+     * @param members the number of members
      * @return a policy with up to a quarter less log and changes, and an interval that is up to a quarter longer
      */
     public SnapshotPolicy staggered(int position, int members) {
@@ -57,7 +58,7 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
                 keep);
     }
 
-    /** {@return how much an entry of this size counts for {@link #logBytes}. Small entries count more, which limits their number} */
+    /** {@return the size that an entry adds towards {@link #logBytes}. It has a minimum, which limits the number of entries} */
     public long countedBytes(int entryBytes) {
         return Math.max(entryBytes, Math.ceilDiv(logBytes, MAX_ENTRIES));
     }

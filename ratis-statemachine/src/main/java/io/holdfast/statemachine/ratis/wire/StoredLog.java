@@ -2,7 +2,7 @@ package io.holdfast.statemachine.ratis.wire;
 
 import java.io.IOException;
 
-/** Tells how much of this node's log is on its disk. Ratis also keeps entries in memory that are not. */
+/** Tells how much of this node's log is on its disk. Ratis also keeps entries in memory that are not on the disk. */
 @FunctionalInterface
 public interface StoredLog {
     /**

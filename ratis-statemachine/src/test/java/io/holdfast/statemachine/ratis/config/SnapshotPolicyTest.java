@@ -21,7 +21,7 @@ class SnapshotPolicyTest {
     }
 
     @Test
-    void members_have_different_limits_that_are_no_looser_than_the_configured_ones() {
+    void later_members_have_lower_limits_and_a_longer_interval() {
         SnapshotPolicy all = new SnapshotPolicy(1_200, 60, Duration.ofSeconds(12), 3);
 
         assertThat(all.staggered(0, 3)).isEqualTo(all);
