@@ -29,6 +29,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -139,13 +140,7 @@ final class StrictRequests implements ServerInterceptor {
         public Q parse(InputStream in) {
             byte[] bytes;
             try {
-                // If the size is known, readNBytes allocates no larger buffer.
-                boolean isSizeKnown = in instanceof KnownLength || in instanceof ByteArrayInputStream;
-                bytes = in.readNBytes((isSizeKnown ? Math.min(in.available(), maxBytes) : maxBytes) + 1);
-                if (bytes.length > maxBytes) {
-                    onTooLarge.run();
-                    throw error(tooLarge(bytes.length + in.available()));
-                }
+                bytes = read(in);
             } catch (IOException e) {
                 throw error(unreadable(e));
             }
@@ -157,6 +152,28 @@ final class StrictRequests implements ServerInterceptor {
                 List<Violation> texts = new ArrayList<>();
                 findInvalidTexts(prototype.getDescriptorForType(), ByteString.copyFrom(bytes), "", texts);
                 throw error(texts.isEmpty() ? unreadable(e) : ApiException.invalid(texts));
+            }
+        }
+
+        private byte[] read(InputStream in) throws IOException {
+            if (in instanceof KnownLength || in instanceof ByteArrayInputStream) {
+                // readNBytes(int) would copy each byte twice.
+                refuseAboveLimit(in.available());
+                byte[] bytes = new byte[in.available()];
+                int count = in.readNBytes(bytes, 0, bytes.length);
+                return count == bytes.length ? bytes : Arrays.copyOf(bytes, count);
+            }
+            byte[] bytes = in.readNBytes(maxBytes + 1);
+            if (bytes.length > maxBytes) {
+                refuseAboveLimit((long) bytes.length + in.available());
+            }
+            return bytes;
+        }
+
+        private void refuseAboveLimit(long bytes) {
+            if (bytes > maxBytes) {
+                onTooLarge.run();
+                throw error(tooLarge(bytes));
             }
         }
 
