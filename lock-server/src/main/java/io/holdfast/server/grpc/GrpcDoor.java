@@ -13,8 +13,8 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.grpc.access.AccessControl;
 import io.holdfast.server.grpc.access.ClientLimits;
+import io.holdfast.server.grpc.access.DeferringServerChannel;
 import io.holdfast.server.grpc.access.DoorSecurity;
-import io.holdfast.server.grpc.access.LimitedServerChannel;
 import io.holdfast.server.grpc.access.PortCounts;
 import io.holdfast.server.grpc.leader.Cluster;
 import io.holdfast.server.grpc.leader.LeaderRouter;
@@ -69,6 +69,9 @@ public final class GrpcDoor {
 
     /** gRPC itself refuses larger messages, with its own error. Smaller ones get our error, which names the limit. */
     private static final int MAX_TRANSPORT_BYTES = 8 << 20;
+
+    /** A client has this time for its first byte, and again for the rest of the handshake. */
+    private static final Duration HANDSHAKE = Duration.ofSeconds(10);
 
     private static final int MAX_HEADER_BYTES = 16 << 10;
     private static final int MAX_CANCELS = 5_000;
@@ -136,8 +139,8 @@ public final class GrpcDoor {
         callStreams = new CallStreams(localServices, config.maxCallsPerConnection(), answerThread);
 
         NettyServerBuilder builder = NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
-                .channelFactory(() ->
-                        new LimitedServerChannel(config.maxConnections(), ClientLimits.Port.CLIENT, access.limits()))
+                .channelFactory(() -> new DeferringServerChannel(
+                        config.maxConnections(), ClientLimits.Port.CLIENT, access.limits(), HANDSHAKE))
                 .bossEventLoopGroup(acceptThread)
                 .workerEventLoopGroup(ioThreads)
                 .directExecutor()
@@ -145,7 +148,7 @@ public final class GrpcDoor {
                 .maxInboundMetadataSize(MAX_HEADER_BYTES)
                 .maxConcurrentCallsPerConnection(config.maxCallsPerConnection())
                 // Close connections whose client is gone or never says anything.
-                .handshakeTimeout(10, TimeUnit.SECONDS)
+                .handshakeTimeout(HANDSHAKE.toSeconds(), TimeUnit.SECONDS)
                 .addTransportFilter(new MissingHandshakes(counts))
                 .keepAliveTime(30, TimeUnit.SECONDS)
                 .keepAliveTimeout(10, TimeUnit.SECONDS)

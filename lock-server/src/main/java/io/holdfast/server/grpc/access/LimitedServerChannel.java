@@ -2,14 +2,17 @@ package io.holdfast.server.grpc.access;
 
 import io.netty.channel.Channel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import java.net.InetSocketAddress;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A server socket with a limit for the number of connections. Further connections are closed at once. */
-public final class LimitedServerChannel extends NioServerSocketChannel {
+public class LimitedServerChannel extends NioServerSocketChannel {
     private static final Logger LOG = LoggerFactory.getLogger(LimitedServerChannel.class);
 
     private final int maxConnections;
@@ -35,31 +38,65 @@ public final class LimitedServerChannel extends NioServerSocketChannel {
     }
 
     @Override
-    protected int doReadMessages(List<Object> accepted) throws Exception {
-        int before = accepted.size();
-        int count = super.doReadMessages(accepted);
-        for (int i = accepted.size() - 1; i >= before; i--) {
-            Channel connection = (Channel) accepted.get(i);
-            if (connection.remoteAddress() instanceof InetSocketAddress client) {
-                if (!clients.connected(client.getAddress())) {
-                    accepted.remove(i);
-                    connection.unsafe().closeForcibly();
-                    continue;
-                }
-                connection.closeFuture().addListener(closed -> clients.disconnected(client.getAddress()));
-            }
-            if (connections.get() < maxConnections) {
-                connections.incrementAndGet();
-                connection.closeFuture().addListener(closed -> connections.decrementAndGet());
-                isFull = false;
-            } else {
-                accepted.remove(i);
-                connection.unsafe().closeForcibly();
-                clients.counts(port).tooMany().increment();
-                warnOnce();
-            }
+    protected final int doReadMessages(List<Object> accepted) throws IOException {
+        SocketChannel socket = javaChannel().accept();
+        if (socket == null) {
+            return 0;
         }
-        return count;
+        if (admit(socket)) {
+            admitted(socket);
+        } else {
+            socket.close();
+        }
+        return 1;
+    }
+
+    /** Counts the connection if it is within both limits. */
+    private boolean admit(SocketChannel socket) {
+        if (!clients.connected(address(socket))) {
+            return false;
+        }
+        if (connections.get() >= maxConnections) {
+            clients.disconnected(address(socket));
+            clients.counts(port).tooMany().increment();
+            warnOnce();
+            return false;
+        }
+        connections.incrementAndGet();
+        isFull = false;
+        return true;
+    }
+
+    /** Receives a connection that is within the limits, on the accepting thread. It counts until it is closed. */
+    void admitted(SocketChannel socket) {
+        serve(socket);
+    }
+
+    /** Passes an admitted connection to the server. */
+    final void serve(SocketChannel socket) {
+        Channel connection = new NioSocketChannel(this, socket);
+        connection.closeFuture().addListener(closed -> forget(socket));
+        pipeline().fireChannelRead(connection);
+    }
+
+    /** Closes an admitted connection that has not been served. */
+    final void drop(SocketChannel socket) {
+        forget(socket);
+        try {
+            socket.close();
+        } catch (IOException e) {
+            LOG.debug("Closing a connection failed", e);
+        }
+    }
+
+    private void forget(SocketChannel socket) {
+        connections.decrementAndGet();
+        clients.disconnected(address(socket));
+    }
+
+    /** The address remains available after the socket is closed. */
+    private static InetAddress address(SocketChannel socket) {
+        return socket.socket().getInetAddress();
     }
 
     private void warnOnce() {
