@@ -2,11 +2,7 @@ package io.holdfast.bench.system;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.holdfast.bench.system.LockSystem.CrowdedPort;
 import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.LockServiceGrpc;
@@ -35,23 +31,15 @@ final class LargeRequests {
     private LargeRequests() {}
 
     static CrowdedPort grpc(InetSocketAddress port) {
-        String prefix = "x".repeat(API_BYTES);
+        EncodedGrpcCall call = new EncodedGrpcCall(
+                LockServiceGrpc.getListLocksMethod(),
+                ListLocksRequest.newBuilder().setPrefix("x".repeat(API_BYTES)).build());
         return new CrowdedPort("client", port, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", () -> {
-            ManagedChannel channel = Grpc.newChannelBuilder(
-                            "dns:///" + port.getHostString() + ":" + port.getPort(),
-                            InsecureChannelCredentials.create())
-                    .build();
-            try {
-                var unused = LockServiceGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                        .listLocks(
-                                ListLocksRequest.newBuilder().setPrefix(prefix).build());
-            } catch (StatusRuntimeException e) {
-                if (e.getStatus().getCode() != Status.Code.INVALID_ARGUMENT) { // no lock has such a name
-                    throw e;
+            try (Socket socket = connect(port)) {
+                Status.Code status = call.send(socket);
+                if (status != Status.Code.INVALID_ARGUMENT) { // no lock has such a name
+                    throw new IOException("the node answered " + status);
                 }
-            } finally {
-                channel.shutdownNow();
             }
         });
     }
@@ -85,14 +73,18 @@ final class LargeRequests {
 
     /** Sends a request on a new connection, and waits for the first byte of the answer. */
     private static void send(InetSocketAddress port, byte[] request) throws IOException {
-        try (Socket socket = new Socket()) {
-            socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
-            socket.connect(port);
+        try (Socket socket = connect(port)) {
             OutputStream out = socket.getOutputStream();
             out.write(request);
             if (socket.getInputStream().read() < 0) {
                 throw new EOFException("closed without an answer");
             }
         }
+    }
+
+    private static Socket connect(InetSocketAddress port) throws IOException {
+        Socket socket = new Socket(port.getAddress(), port.getPort());
+        socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
+        return socket;
     }
 }
