@@ -1,6 +1,7 @@
 package io.holdfast.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.server.config.ConfigFile;
@@ -70,6 +71,23 @@ class AccessIT {
         CommandLineRun again = CommandLineRun.of("certs", "n1", "--dir", certs.toString());
         assertThat(again.code()).isEqualTo(ExitCode.USAGE.code());
         assertThat(again.err()).contains("n1.pem exists, so nothing was made");
+    }
+
+    /** A node refuses this file, and its error recommends this command. */
+    @Test
+    void certificates_are_made_for_a_file_with_an_open_raft_port() throws Exception {
+        MemberConfig member = new MemberConfig("n1", FreePort.next(), FreePort.next());
+        Path file = Files.writeString(
+                folder.resolve("open.yaml"),
+                ConfigText.of("test", "n1", folder.resolve("open-n1"), List.of(member))
+                        + "bind: {raft: '0.0.0.0:7411', http: '127.0.0.1:7431'}\n");
+        assertThatThrownBy(() -> ConfigFile.load(file)).hasMessageContaining("holdfast certs");
+        Path certs = folder.resolve("certs");
+
+        CommandLineRun run = CommandLineRun.of("certs", "--config", file.toString(), "--dir", certs.toString());
+
+        assertThat(run.code()).isZero();
+        assertThat(certs.resolve("n1.pem")).isNotEmptyFile();
     }
 
     /** Otherwise the connection would be unencrypted, although the user expects encryption. */

@@ -71,7 +71,7 @@ public final class GrpcDoor {
     private static final int MAX_TRANSPORT_BYTES = 8 << 20;
 
     /** A client has this time for its first byte, and again for the rest of the handshake. */
-    private static final Duration HANDSHAKE = Duration.ofSeconds(10);
+    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
     private static final int MAX_HEADER_BYTES = 16 << 10;
     private static final int MAX_CANCELS = 5_000;
@@ -140,15 +140,15 @@ public final class GrpcDoor {
 
         NettyServerBuilder builder = NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
                 .channelFactory(() -> new DeferringServerChannel(
-                        config.maxConnections(), ClientLimits.Port.CLIENT, access.limits(), HANDSHAKE))
+                        config.maxConnections(), ClientLimits.Port.CLIENT, access.limits(), HANDSHAKE_TIMEOUT))
                 .bossEventLoopGroup(acceptThread)
                 .workerEventLoopGroup(ioThreads)
                 .directExecutor()
                 .maxInboundMessageSize(MAX_TRANSPORT_BYTES)
                 .maxInboundMetadataSize(MAX_HEADER_BYTES)
                 .maxConcurrentCallsPerConnection(config.maxCallsPerConnection())
-                // Close connections whose client is gone or never says anything.
-                .handshakeTimeout(HANDSHAKE.toSeconds(), TimeUnit.SECONDS)
+                // Close connections whose client is gone or never finishes the handshake.
+                .handshakeTimeout(HANDSHAKE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .addTransportFilter(new MissingHandshakes(counts))
                 .keepAliveTime(30, TimeUnit.SECONDS)
                 .keepAliveTimeout(10, TimeUnit.SECONDS)

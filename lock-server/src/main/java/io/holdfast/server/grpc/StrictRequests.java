@@ -158,34 +158,31 @@ final class StrictRequests implements ServerInterceptor {
         private byte[] read(InputStream in) throws IOException {
             if (in instanceof KnownLength || in instanceof ByteArrayInputStream) {
                 // readNBytes(int) would copy each byte twice.
-                refuseAboveLimit(in.available());
+                if (in.available() > maxBytes) {
+                    throw refuseSize(in.available() + " bytes");
+                }
                 byte[] bytes = new byte[in.available()];
                 int count = in.readNBytes(bytes, 0, bytes.length);
                 return count == bytes.length ? bytes : Arrays.copyOf(bytes, count);
             }
-            byte[] bytes = in.readNBytes(maxBytes + 1);
+            byte[] bytes = in.readNBytes(maxBytes + 1); // the size of a compressed request is not known
             if (bytes.length > maxBytes) {
-                refuseAboveLimit((long) bytes.length + in.available());
+                throw refuseSize("more than " + maxBytes + " bytes");
             }
             return bytes;
-        }
-
-        private void refuseAboveLimit(long bytes) {
-            if (bytes > maxBytes) {
-                onTooLarge.run();
-                throw error(tooLarge(bytes));
-            }
         }
 
         private StatusRuntimeException error(ApiException reason) {
             return StatusMapper.of(reason, method);
         }
 
-        private ApiException tooLarge(long bytes) {
-            return ApiException.because(
+        /** Counts the refusal, and returns its error. */
+        private StatusRuntimeException refuseSize(String size) {
+            onTooLarge.run();
+            return error(ApiException.because(
                     ErrorReason.REQUEST_TOO_LARGE,
-                    "the request has " + bytes + " bytes; it must be at most " + maxBytes + " bytes",
-                    Map.of("field", "request", "value", bytes + " bytes", "limit", maxBytes + " bytes"));
+                    "the request has " + size + "; it must be at most " + maxBytes + " bytes",
+                    Map.of("field", "request", "value", size, "limit", maxBytes + " bytes")));
         }
 
         private ApiException unreadable(IOException e) {

@@ -17,6 +17,7 @@ import io.holdfast.v1.CloseSessionRequest;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GiveUpRequest;
 import io.holdfast.v1.ListLocksRequest;
+import io.holdfast.v1.ListLocksResponse;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.OpenSessionRequest;
 import io.holdfast.v1.ReleaseRequest;
@@ -315,6 +316,29 @@ class BadInputTest {
                 .isEqualTo("the request has " + bytes + " bytes; it must be at most 1048576 bytes");
         assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("REQUEST_TOO_LARGE");
         assertThat(TestDoor.infoOf(failure).getMetadataMap()).containsEntry("limit", "1048576 bytes");
+    }
+
+    @Test
+    void a_compressed_request_is_read_completely() {
+        assertRefused(() -> listCompressed(500_000), "prefix", "(500000 bytes)");
+    }
+
+    @Test
+    void the_size_limit_applies_to_a_compressed_request_after_unpacking() {
+        StatusRuntimeException failure =
+                catchThrowableOfType(StatusRuntimeException.class, () -> listCompressed(5 << 20));
+
+        assertThat(failure.getStatus().getDescription())
+                .isEqualTo("the request has more than 1048576 bytes; it must be at most 1048576 bytes");
+        assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("REQUEST_TOO_LARGE");
+    }
+
+    private ListLocksResponse listCompressed(int prefixBytes) {
+        return door.locks()
+                .withCompression("gzip")
+                .listLocks(ListLocksRequest.newBuilder()
+                        .setPrefix("x".repeat(prefixBytes))
+                        .build());
     }
 
     /** A client accepts 8 KiB of trailers, and reports INTERNAL if there are more. */

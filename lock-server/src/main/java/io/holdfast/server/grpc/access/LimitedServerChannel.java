@@ -43,16 +43,16 @@ public class LimitedServerChannel extends NioServerSocketChannel {
         if (socket == null) {
             return 0;
         }
-        if (admit(socket)) {
-            admitted(socket);
+        if (tryAdmit(socket)) {
+            onAdmitted(socket);
         } else {
-            socket.close();
+            closeSocket(socket);
         }
         return 1;
     }
 
     /** Counts the connection if it is within both limits. */
-    private boolean admit(SocketChannel socket) {
+    private boolean tryAdmit(SocketChannel socket) {
         if (!clients.connected(address(socket))) {
             return false;
         }
@@ -67,14 +67,22 @@ public class LimitedServerChannel extends NioServerSocketChannel {
         return true;
     }
 
-    /** Receives a connection that is within the limits, on the accepting thread. It counts until it is closed. */
-    void admitted(SocketChannel socket) {
+    /** Receives a connection that is within the limits, on the accepting thread. The connection counts against the limits until it is closed. */
+    void onAdmitted(SocketChannel socket) {
         serve(socket);
     }
 
     /** Passes an admitted connection to the server. */
     final void serve(SocketChannel socket) {
-        Channel connection = new NioSocketChannel(this, socket);
+        Channel connection;
+        try {
+            connection = new NioSocketChannel(this, socket);
+        } catch (RuntimeException | LinkageError e) {
+            // Netty would close the whole port.
+            LOG.warn("Cannot set up a new connection, so it is closed: {}", e.toString());
+            drop(socket);
+            return;
+        }
         connection.closeFuture().addListener(closed -> forget(socket));
         pipeline().fireChannelRead(connection);
     }
@@ -82,6 +90,10 @@ public class LimitedServerChannel extends NioServerSocketChannel {
     /** Closes an admitted connection that has not been served. */
     final void drop(SocketChannel socket) {
         forget(socket);
+        closeSocket(socket);
+    }
+
+    private static void closeSocket(SocketChannel socket) {
         try {
             socket.close();
         } catch (IOException e) {

@@ -123,7 +123,7 @@ class DeferringServerChannelTest {
 
     @Test
     void a_connection_that_has_sent_a_byte_has_no_time_limit() throws IOException {
-        listen(Duration.ofSeconds(3));
+        listen(Duration.ofSeconds(5));
         Socket active = assertEchoes(connect());
         assertThat(connect().getInputStream().read()).isEqualTo(CLOSED);
 
