@@ -78,7 +78,11 @@ final class RedisCaller implements LockCaller {
 
     /** {@return a caller of the Redis ports of nodes, which begins at one of them} */
     static LockCaller ofHoldfast(RedisClient client, List<String> addresses, int first) {
-        return new RedisCaller(client, addresses, first, true);
+        RedisCaller caller = new RedisCaller(client, addresses, first, true);
+        // The first connection of a process takes seconds on a busy machine. Within an acquire, the checkers would
+        // count that time as waiting for the lock.
+        var unused = caller.call(redis -> Result.ended(Answer.YES, redis.ping()));
+        return caller;
     }
 
     @Override
