@@ -73,6 +73,7 @@ final class NodeWatch {
 
     private void check(RaftServer.Division division) throws IOException {
         DivisionInfo info = division.getInfo();
+        metaGuard.setLogStart(division.getRaftLog().getStartIndex());
         metaLag.poll(
                         info.getCurrentTerm(),
                         division.getRaftLog().loadMetadata().getTerm(),

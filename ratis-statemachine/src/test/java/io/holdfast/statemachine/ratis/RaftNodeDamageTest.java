@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -124,6 +125,26 @@ class RaftNodeDamageTest {
                             .map(it -> it.meta().term()))
                     .contains(node.node().status().term());
         });
+    }
+
+    /** A full disk empties the file when a new leader is elected. Usually the last election was long before. */
+    @Test
+    void an_empty_member_file_is_repaired_after_the_entry_with_the_members_was_deleted() throws Exception {
+        replicas.startAll();
+        for (int i = 0; i < 18; i++) {
+            replicas.commitBytes(1 << 20); // more than one log file
+        }
+        RaftNode node = replicas.leader().node();
+        node.takeSnapshot().get(Replicas.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        await().atMost(Replicas.PATIENCE).until(() -> SegmentFile.in(current).size() == 1);
+        node.poll();
+        replicas.stopAll();
+        Files.write(current.resolve(ConfigurationFile.FILE), new byte[0]);
+
+        replicas.startAll();
+        replicas.commit(acquire("another", "x"));
+
+        assertThat(replicas.leader().tokenOf("lock-3")).isPresent();
     }
 
     private Path log() throws IOException {

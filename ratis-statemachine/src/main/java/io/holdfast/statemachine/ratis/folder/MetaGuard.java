@@ -46,11 +46,12 @@ public final class MetaGuard {
     private @Nullable Fingerprints saved;
     private @Nullable Fingerprints seen;
     private long seenNanos;
+    private long logStart;
     private boolean isFailing;
     private boolean isClosed;
 
-    /** Time and size of both files. The second file need not exist. */
-    private record Fingerprints(Fingerprint meta, Optional<Fingerprint> configuration) {}
+    /** Time and size of both files. The second file need not exist. The start of the log is saved with them. */
+    private record Fingerprints(Fingerprint meta, Optional<Fingerprint> configuration, long logStart) {}
 
     /**
      * Creates a guard that has saved nothing yet.
@@ -133,7 +134,7 @@ public final class MetaGuard {
             LOG.warn("Deleting {}, which is empty because the disk was full. The log contains the members", file);
             Files.delete(file);
             Folders.force(folder.current());
-        } else if (saved.isPresent() && saved.get().index() + 1 >= log.firstIndex()) {
+        } else if (saved.isPresent() && saved.get().isContinuedBy(log)) {
             LOG.warn(
                     "{} is empty, because the disk was full. Continuing with the members of entry {} and later changes"
                             + " in the log",
@@ -193,6 +194,20 @@ public final class MetaGuard {
         }
     }
 
+    /**
+     * Sets the start of the log that the next save contains. Without it, the copy of the members would be useless as soon as their log entry is deleted.
+     *
+     * @param index log index of the first entry; negative for an empty log, which is ignored
+     */
+    public void setLogStart(long index) {
+        lock.lock();
+        try {
+            logStart = Math.max(logStart, index);
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Saves the content of changed files. Must be called regularly, at best every 100 ms or more. Without a change it only reads the times and sizes. */
     public void poll() {
         runLocked(this::saveIfUnchanged);
@@ -247,7 +262,8 @@ public final class MetaGuard {
         Path configuration = folder.configuration();
         return new Fingerprints(
                 Fingerprint.of(folder.meta()),
-                Files.exists(configuration) ? Optional.of(Fingerprint.of(configuration)) : Optional.empty());
+                Files.exists(configuration) ? Optional.of(Fingerprint.of(configuration)) : Optional.empty(),
+                logStart);
     }
 
     private void save(Fingerprints prints) throws IOException {
@@ -259,7 +275,8 @@ public final class MetaGuard {
                     prints.configuration().get(),
                     Fingerprint.checksum(bytes),
                     ConfigurationFile.parse(folder.configuration(), bytes).getIndex(),
-                    HexFormat.of().formatHex(bytes)));
+                    HexFormat.of().formatHex(bytes),
+                    prints.logStart()));
         }
         if (fingerprints().equals(prints)) { // otherwise Ratis has replaced a file while it was read
             new MetaSeal(prints.meta(), Fingerprint.checksum(meta), RaftMeta.parse(folder.meta(), meta), configuration)

@@ -26,7 +26,7 @@ public record MetaSeal(Fingerprint metaPrint, long metaChecksum, RaftMeta meta, 
     private static final String NUMBER = "([0-9]{1,19})";
     private static final String PRINT = NUMBER + " " + NUMBER + " ([0-9a-f]{8}) ";
     private static final Pattern TEXT = Pattern.compile("raft-meta " + PRINT + NUMBER + " (" + RaftPeers.ID + ")?\\n"
-            + "(?:raft-meta\\.conf " + PRINT + NUMBER + " ([0-9a-f]*)\\n)?");
+            + "(?:raft-meta\\.conf " + PRINT + NUMBER + " ([0-9a-f]*)\\n(?:log-start " + NUMBER + "\\n)?)?");
 
     /**
      * Time and size of a file, which change when the file is replaced.
@@ -53,8 +53,14 @@ public record MetaSeal(Fingerprint metaPrint, long metaChecksum, RaftMeta meta, 
      * @param checksum CRC32C of the file
      * @param index log index of the list of members in it
      * @param content the bytes of the file, in hexadecimal
+     * @param logStart log index of the first log entry while the file had this content; 0 if it is unknown
      */
-    record Configuration(Fingerprint print, long checksum, long index, String content) {
+    record Configuration(Fingerprint print, long checksum, long index, String content, long logStart) {
+        /** Whether a log contains all changes of the members that this copy lacks. Ratis deletes an entry only after it has written the members in it to the file. */
+        boolean isContinuedBy(LogCheck.Extent log) {
+            return log.firstIndex() <= Math.max(index + 1, logStart);
+        }
+
         byte[] bytes() {
             return HexFormat.of().parseHex(content);
         }
@@ -87,7 +93,8 @@ public record MetaSeal(Fingerprint metaPrint, long metaChecksum, RaftMeta meta, 
                                 new Fingerprint(Long.parseLong(text.group(6)), Long.parseLong(text.group(7))),
                                 Long.parseLong(text.group(8), 16),
                                 Long.parseLong(text.group(9)),
-                                text.group(10))));
+                                text.group(10),
+                                text.group(11) == null ? 0 : Long.parseLong(text.group(11)))));
     }
 
     /** Writes the file. After a failure it has either the old or the new content. */
@@ -99,7 +106,7 @@ public record MetaSeal(Fingerprint metaPrint, long metaChecksum, RaftMeta meta, 
         return "raft-meta " + text(metaPrint, metaChecksum) + meta.term() + " " + meta.votedFor() + "\n"
                 + configuration
                         .map(it -> "raft-meta.conf " + text(it.print(), it.checksum()) + it.index() + " " + it.content()
-                                + "\n")
+                                + "\nlog-start " + it.logStart() + "\n")
                         .orElse("");
     }
 

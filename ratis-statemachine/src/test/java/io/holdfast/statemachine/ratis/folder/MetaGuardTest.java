@@ -196,6 +196,45 @@ class MetaGuardTest {
         refused(folder.configuration()).hasMessageContaining("empty");
     }
 
+    @Test
+    void the_saved_members_stay_usable_when_later_entries_are_deleted() throws IOException {
+        note();
+        guard.setLogStart(500);
+        guard.setLogStart(-1);
+        note();
+        byte[] before = Files.readAllBytes(folder.configuration());
+
+        Files.write(folder.configuration(), new byte[0]);
+        MetaGuard.check(folder, new LogCheck.Extent(500, 600, 3));
+
+        assertThat(folder.configuration()).hasBinaryContent(before);
+    }
+
+    /** The deleted entries can contain the change that Ratis failed to write. */
+    @Test
+    void the_saved_members_are_not_used_if_entries_were_deleted_while_the_file_was_empty() throws IOException {
+        guard.setLogStart(500);
+        note();
+        Files.write(folder.configuration(), new byte[0]);
+        guard.setLogStart(501);
+        note();
+
+        assertThatThrownBy(() -> MetaGuard.check(folder, new LogCheck.Extent(501, 600, 3)))
+                .isInstanceOf(DamagedDataException.class)
+                .hasMessageContaining("empty");
+    }
+
+    /** Released versions did not save it. */
+    @Test
+    void a_copy_without_the_start_of_the_log_is_read() throws IOException {
+        String text = "raft-meta 1 2 0000000a 5 n2\nraft-meta.conf 3 4 0000000b 7 abcd\n";
+        long checksum = MetaSeal.Fingerprint.checksum(text.getBytes(StandardCharsets.UTF_8));
+        Files.writeString(root.resolve("raft-meta.seal"), text + String.format("checksum %08x\n", checksum));
+
+        assertThat(MetaSeal.read(root).orElseThrow().configuration())
+                .contains(new MetaSeal.Configuration(new MetaSeal.Fingerprint(3, 4), 11, 7, "abcd", 0));
+    }
+
     /** The node can have voted since the last save. So it must not vote in a term that is possible by now. */
     @Test
     void an_empty_term_file_is_replaced_by_a_term_without_a_vote() throws IOException {
