@@ -84,8 +84,8 @@ final class MatrixCommand implements Callable<ExitCode> {
     @Option(
             names = "--trace",
             description =
-                    "Also checks whether the specification allows what the nodes did. This is not possible with clock-jumps,"
-                            + " nor for finished runs in DIR. See docs/proof.md.")
+                    "Also checks whether the specification allows what the nodes did. This is not possible with clock-jumps"
+                            + " and disk-full, nor for finished runs in DIR. See docs/proof.md.")
     private boolean hasTraces;
 
     @Mixin
@@ -163,7 +163,7 @@ final class MatrixCommand implements Callable<ExitCode> {
     private List<RunSummary> cells(RunSpec run, Path folder) throws IOException, InterruptedException {
         try {
             JavaCommand java = ClassArchive.quickJava();
-            boolean isTraced = hasTraces && !run.nemeses().contains(Nemeses.CLOCKS);
+            boolean isTraced = hasTraces && FaultRun.canTrace(run);
             Evidence evidence = new FaultRun(
                             run, folder, isTraced ? FaultRun.tracing(java) : java, new FaultRun.Progress() {})
                     .run(new ProxyNetwork());

@@ -1,6 +1,7 @@
 package io.holdfast.jepsen.command;
 
 import io.holdfast.cli.output.ExitCode;
+import io.holdfast.cli.output.Printer;
 import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.network.NamespaceNetwork;
 import io.holdfast.jepsen.network.ProxyNetwork;
@@ -60,9 +61,13 @@ final class RunOptions {
     }
 
     private Evidence holdfast(RunSpec spec, Path folder) throws IOException, InterruptedException {
+        boolean isTraced = hasTraces && FaultRun.canTrace(spec);
+        if (hasTraces && !isTraced) {
+            Printer.note("--trace is ignored: it is not possible with clock-jumps or disk-full");
+        }
         try (RunProgress progress = new RunProgress(spec)) {
             JavaCommand java = ClassArchive.quickJava();
-            return new FaultRun(spec, folder, hasTraces ? FaultRun.tracing(java) : java, progress)
+            return new FaultRun(spec, folder, isTraced ? FaultRun.tracing(java) : java, progress)
                     .run(hasNamespaces ? new NamespaceNetwork() : new ProxyNetwork());
         }
     }

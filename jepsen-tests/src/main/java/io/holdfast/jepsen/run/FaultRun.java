@@ -83,6 +83,11 @@ public final class FaultRun {
         this.progress = progress;
     }
 
+    /** {@return whether traces are usable: clock jumps change the order of their events, and a full disk loses events} */
+    public static boolean canTrace(RunSpec spec) {
+        return !spec.nemeses().contains(Nemeses.CLOCKS) && !spec.nemeses().contains(Nemeses.FULL_DISK);
+    }
+
     /** {@return the same, but nodes write traces, which are copied to the evidence} */
     public static JavaCommand tracing(JavaCommand java) {
         return java.with("-D" + TraceCheck.PROPERTY + "=" + TRACE);
