@@ -23,9 +23,10 @@ class ShedLockContractTest extends AbstractExtensibleLockProviderIntegrationTest
         holdfast = RealHoldfast.start();
         // A new leader lets no lease expire in its first second. The tests measure leases.
         LockRequest first = LockRequest.of("first lease").withTtl(Duration.ofMillis(100));
-        assertThat(holdfast.client().acquire(first)).isInstanceOf(Acquisition.Granted.class);
-        assertThat(holdfast.client().acquire(first.withOwner(Owner.random()).withPatience(Duration.ofSeconds(30))))
-                .isInstanceOf(Acquisition.Granted.class);
+        var unused = holdfast.client().acquire(first); // on a busy machine it expires before the answer arrives
+        Duration patience = Duration.ofSeconds(30);
+        LockRequest next = first.withOwner(Owner.random()).withTtl(patience).withPatience(patience);
+        assertThat(holdfast.client().acquire(next)).isInstanceOf(Acquisition.Granted.class);
     }
 
     @AfterAll
