@@ -105,11 +105,12 @@ final class Acquires {
         if (hold == null && acquire.waitNanos() == 0) {
             return held(acquire, context);
         }
-        List<RequestIdentity> requests = RequestHistory.add(
-                hold != null ? hold.requests : waiterOf(context).requests, acquire.request(), context.session());
-        if (requests.size() > RequestHistory.MAX_OPEN_REQUESTS) {
-            return new Outcome.LimitReached(
-                    "open acquires of one session for one lock", RequestHistory.MAX_OPEN_REQUESTS);
+        List<RequestIdentity> before = hold != null ? hold.requests : waiterOf(context).requests;
+        List<RequestIdentity> requests = RequestHistory.add(before, acquire.request(), context.session());
+        Optional<Outcome> refusal =
+                history.refusalOfRequests(before, requests, "open acquires of one session for one lock");
+        if (refusal.isPresent()) {
+            return refusal.get();
         }
         if (hold != null) {
             grants.setRequests(hold, requests);

@@ -1,5 +1,6 @@
 package io.holdfast.core;
 
+import io.holdfast.core.model.HeapSizes;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -8,6 +9,13 @@ import java.util.TreeMap;
 /** Counts objects by the name of their namespace or principal. Objects without a name are not counted. */
 final class CountsByName {
     private final NavigableMap<String, Integer> counts = new TreeMap<>();
+
+    private long bytes;
+
+    /** The heap that the counts need. */
+    long bytes() {
+        return bytes;
+    }
 
     int of(String name) {
         return counts.getOrDefault(name, 0);
@@ -18,8 +26,8 @@ final class CountsByName {
     }
 
     void add(String name, int count) {
-        if (!name.isEmpty()) {
-            counts.merge(name, count, Integer::sum);
+        if (!name.isEmpty() && counts.merge(name, count, Integer::sum) == count) {
+            bytes += HeapSizes.MAP_ENTRY + HeapSizes.of(name);
         }
     }
 
@@ -28,7 +36,10 @@ final class CountsByName {
     }
 
     void remove(String name, int count) {
-        counts.computeIfPresent(name, (key, before) -> before == count ? null : before - count);
+        if (!name.isEmpty()
+                && counts.computeIfPresent(name, (key, before) -> before == count ? null : before - count) == null) {
+            bytes -= HeapSizes.MAP_ENTRY + HeapSizes.of(name);
+        }
     }
 
     /** The name with the highest count. Reads all names. */

@@ -13,6 +13,8 @@ abstract sealed class Expirable permits LeaseState, QueuedWaiter, LockDelay, Rev
 
     private long deadlineNanos;
 
+    private int countedBytes;
+
     Expirable(long sequence, long deadlineNanos) {
         this.sequence = sequence;
         this.deadlineNanos = deadlineNanos;
@@ -30,6 +32,13 @@ abstract sealed class Expirable permits LeaseState, QueuedWaiter, LockDelay, Rev
     /** Whether the deadline has passed. An object that is due has ended for every command, even if no entry has expired it yet. */
     final boolean isDue(long clockNanos) {
         return deadlineNanos <= clockNanos;
+    }
+
+    /** Implements {@link io.holdfast.core.image.SnapshotRecord#exchangeCountedBytes} for the subclasses that are records. */
+    public final int exchangeCountedBytes(int bytes) {
+        int before = countedBytes;
+        countedBytes = bytes;
+        return before;
     }
 
     final boolean comesBefore(Expirable other) {

@@ -51,6 +51,7 @@ final class GrantOperations {
             Hold hold = grant(getOrCreateLock(requested), lease, token, List.of(), requested.terms());
             hold.set = set;
             set.holds.add(hold);
+            state.dirty.changed(hold);
         }
         return set;
     }
@@ -284,6 +285,7 @@ final class GrantOperations {
         if (notice != null) {
             notice.hold = hold;
             hold.notice = notice;
+            state.dirty.changed(hold);
         }
         state.emit(new Event.Converted(
                 lock.name, hold.lease.owner(), hold.lease.label(), before.token(), hold.token(), terms.mode()));

@@ -4,6 +4,7 @@ import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.image.SnapshotRecord;
 import io.holdfast.core.model.FencingToken;
+import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
@@ -36,6 +37,8 @@ final class Hold implements SnapshotRecord, Holders {
     /** The holds that were granted together with this one, if it was granted as part of a set. */
     @Nullable
     HoldSet set;
+
+    private int countedBytes;
 
     Hold(
             Lock lock,
@@ -123,6 +126,25 @@ final class Hold implements SnapshotRecord, Holders {
                 terms,
                 setRequests(),
                 Optional.ofNullable(notice).map(RevocationNotice::image));
+    }
+
+    @Override
+    public int bytes() {
+        int ofNotice = notice == null ? 0 : HeapSizes.DEADLINE + HeapSizes.of(notice.reason) + HeapSizes.of(notice.by);
+        return HeapSizes.HOLD
+                + HeapSizes.ofLock(lock.name)
+                + HeapSizes.of(terms.value())
+                + HeapSizes.of(requests)
+                + HeapSizes.of(setRequests())
+                + lease.bytesInRecord()
+                + ofNotice;
+    }
+
+    @Override
+    public int exchangeCountedBytes(int bytes) {
+        int before = countedBytes;
+        countedBytes = bytes;
+        return before;
     }
 
     /** Whether the owner got the lock by a hand-off and has not asked for it yet. */

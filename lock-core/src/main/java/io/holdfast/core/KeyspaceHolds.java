@@ -44,10 +44,15 @@ final class KeyspaceHolds implements KeyspaceLocks {
     @Override
     public Optional<String> limitReached(LockName name, String principal) {
         return state.refusalOfNewLocks(List.of(name))
-                .or(() -> state.refusalOfMoreLocks(null, principal, 1))
+                .or(() -> state.refusalOfLockCount(null, principal, 1))
                 .map(refusal -> refusal instanceof Outcome.LimitReached limit
                         ? "at most " + limit.limit() + " " + limit.what()
                         : refusal.toString());
+    }
+
+    @Override
+    public long freeBytes() {
+        return state.freeKeyspaceBytes();
     }
 
     @Override

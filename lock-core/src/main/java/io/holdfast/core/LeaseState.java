@@ -6,6 +6,7 @@ import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.image.OwnerImage;
 import io.holdfast.core.image.SnapshotRecord;
 import io.holdfast.core.keyspace.KeyspaceLocks;
+import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.SessionId;
@@ -44,6 +45,9 @@ abstract sealed class LeaseState extends Expirable {
 
     /** The snapshot records that contain this lease: that of the session, or those of the holds or waiter of a one-shot owner. */
     abstract Collection<? extends SnapshotRecord> records();
+
+    /** The heap that this lease adds to the record of a hold or waiter. A session has a record of its own. */
+    abstract int bytesInRecord();
 
     /** In an order that is the same on every node. */
     abstract Collection<Hold> holds();
@@ -189,6 +193,20 @@ abstract sealed class LeaseState extends Expirable {
         }
 
         @Override
+        int bytesInRecord() {
+            return 0;
+        }
+
+        @Override
+        public int bytes() {
+            return HeapSizes.SESSION
+                    + HeapSizes.of(label())
+                    + HeapSizes.of(metadata)
+                    + HeapSizes.of(namespace)
+                    + HeapSizes.ANSWER * answers.size();
+        }
+
+        @Override
         public ImageKey key() {
             return new ImageKey.OfSession(id);
         }
@@ -294,6 +312,11 @@ abstract sealed class LeaseState extends Expirable {
         @Override
         Collection<? extends SnapshotRecord> records() {
             return holds().isEmpty() ? waits() : holds();
+        }
+
+        @Override
+        int bytesInRecord() {
+            return HeapSizes.LEASE + HeapSizes.of(ownerId) + HeapSizes.of(label());
         }
 
         @Override

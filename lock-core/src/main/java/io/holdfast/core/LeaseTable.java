@@ -59,7 +59,8 @@ final class LeaseTable {
                 .or(() -> open.principal().isEmpty()
                         ? Optional.empty()
                         : state.refusalOver(Limit.SESSIONS_PER_PRINCIPAL, ofPrincipal + 1))
-                .or(() -> state.refusalOver(Limit.METADATA_BYTES, Bounds.utf8Length(open.metadata())));
+                .or(() -> state.refusalOver(Limit.METADATA_BYTES, Bounds.utf8Length(open.metadata())))
+                .or(state::refusalIfFull);
     }
 
     private LeaseState.OfSession openNew(Command.OpenSession open) {

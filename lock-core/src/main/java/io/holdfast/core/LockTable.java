@@ -15,6 +15,7 @@ import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.Hex;
 import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
@@ -29,9 +30,9 @@ import io.holdfast.core.view.WaitForGraph;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
@@ -62,30 +63,22 @@ public final class LockTable {
      * @param keyspaces the types of the keyspaces, the same on every node
      */
     public LockTable(Limits limits, List<KeyspaceType> keyspaces) {
-        this(new StateRestorer.Restored(new State(limits, StoreImage.NEW), new TreeMap<>()), keyspaces);
+        this(limits, StoreImage.NEW, List.of(), keyspaces);
     }
 
-    private LockTable(StateRestorer.Restored restored, List<KeyspaceType> types) {
-        State state = restored.state();
-        this.state = state;
+    private LockTable(Limits limits, StoreImage store, Iterable<Image> images, List<KeyspaceType> types) {
+        state = new State(limits, store);
         RequestHistory requestHistory = new RequestHistory(state);
         GrantOperations grants = new GrantOperations(state, requestHistory);
         leases = new LeaseTable(state, grants);
         deadlocks = new DeadlockDetector(state);
         requests = new Requests(state, grants, leases, requestHistory, deadlocks);
         lockHistory = new LockHistory(state);
+        Map<String, KeyspaceType.Loader> loaders = new TreeMap<>();
         for (KeyspaceType type : types) {
-            SortedMap<String, String> records = restored.keyspaces().remove(type.id());
-            state.keyspaces.put(
-                    type.id(),
-                    type.restore(
-                            new KeyspaceHolds(type.id(), state, grants, leases),
-                            records == null ? new TreeMap<>() : records));
+            loaders.put(type.id(), type.loader(new KeyspaceHolds(type.id(), state, grants, leases)));
         }
-        if (!restored.keyspaces().isEmpty()) {
-            throw new IllegalArgumentException("this program does not support keyspace "
-                    + restored.keyspaces().firstKey());
-        }
+        StateRestorer.restore(state, store, images, loaders);
     }
 
     /**
@@ -115,7 +108,7 @@ public final class LockTable {
      */
     public static LockTable restore(
             Limits limits, StoreImage store, Iterable<Image> images, List<KeyspaceType> keyspaces) {
-        return new LockTable(StateRestorer.of(limits, store, images), keyspaces);
+        return new LockTable(limits, store, images, keyspaces);
     }
 
     /**
@@ -150,7 +143,8 @@ public final class LockTable {
             case Command.RenewHold renew -> requests.renew(renew);
             case Command.Revoke revoke -> requests.revoke(revoke);
             case Command.SetLimit set -> requests.setLimit(set);
-            case Command.RaiseFeatureLevel raise -> new Outcome.FeatureLevel(state.raiseFeatureLevel(raise.level()));
+            case Command.RaiseFeatureLevel raise ->
+                new Outcome.FeatureLevel(state.raiseFeatureLevel(raise.level(), raise.storeMib()));
             case Command.OnKeyspace on -> runOnKeyspace(on);
         };
     }
@@ -221,6 +215,16 @@ public final class LockTable {
     /** {@return the limits that operators can change, with the current use of each} */
     public List<LimitView> limits() {
         return state.limitViews();
+    }
+
+    /** {@return the heap that sessions, locks, waiters and keyspaces need, as it counts for {@link Limit#STORE_MIB}} */
+    public long bytes() {
+        return state.bytes();
+    }
+
+    /** {@return the value of {@link Limit#STORE_MIB}} */
+    public int storeMib() {
+        return state.limits.most(Limit.STORE_MIB);
     }
 
     /** {@return the number of leases: one for each session, each key of a keyspace, and each hold or waiter of a one-shot owner} */

@@ -111,13 +111,13 @@ final class MultiLocks {
             Outcome held = new Outcome.Held(blocker(Objects.requireNonNull(waiter)));
             return history.finish(session, all.request(), FinishedRequest.Answer.HELD, held);
         }
-        List<RequestIdentity> requests = RequestHistory.add(
-                isHeld ? Objects.requireNonNull(set).requests : Objects.requireNonNull(waiter).requests,
-                all.request(),
-                session);
-        if (requests.size() > RequestHistory.MAX_OPEN_REQUESTS) {
-            return new Outcome.LimitReached(
-                    "open acquires of one session for one set", RequestHistory.MAX_OPEN_REQUESTS);
+        List<RequestIdentity> before =
+                isHeld ? Objects.requireNonNull(set).requests : Objects.requireNonNull(waiter).requests;
+        List<RequestIdentity> requests = RequestHistory.add(before, all.request(), session);
+        Optional<Outcome> refusal =
+                history.refusalOfRequests(before, requests, "open acquires of one session for one set");
+        if (refusal.isPresent()) {
+            return refusal.get();
         }
         if (set != null) {
             grants.setRequests(set, requests);
@@ -151,10 +151,6 @@ final class MultiLocks {
     }
 
     Outcome release(Command.ReleaseAll all, LeaseState.@Nullable OfSession session) {
-        Optional<Outcome> refusal = history.refusalToRemember(all.request(), session);
-        if (refusal.isPresent()) {
-            return refusal.get();
-        }
         List<Hold> holds = new ArrayList<>();
         for (LockName name : all.names()) {
             Lock lock = state.lock(name);
@@ -162,6 +158,10 @@ final class MultiLocks {
             if (hold != null && hold.hasToken(all.token())) {
                 holds.add(hold);
             }
+        }
+        Optional<Outcome> refusal = history.refusalToRemember(all.request(), session, !holds.isEmpty());
+        if (refusal.isPresent()) {
+            return refusal.get();
         }
         Optional<FencingToken> newest = holds.stream().map(hold -> hold.token()).max(FencingToken::compareTo);
         if (newest.isEmpty()) {

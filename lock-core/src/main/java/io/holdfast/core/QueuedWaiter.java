@@ -5,6 +5,7 @@ import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.image.SnapshotRecord;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestIdentity;
@@ -121,6 +122,21 @@ final class QueuedWaiter extends Expirable implements SnapshotRecord {
                 requests,
                 requested.get(0).terms(),
                 requested.subList(1, requested.size()));
+    }
+
+    /** At least as much as the holds that it becomes, so that a grant never needs more memory. */
+    @Override
+    public int bytes() {
+        int perLock = HeapSizes.PLACE_IN_QUEUE + HeapSizes.of(requests) + lease.bytesInRecord();
+        int bytes = HeapSizes.WAITER;
+        for (RequestedLock one : requested) {
+            // The lock and the request each have a copy of the name.
+            bytes += perLock
+                    + HeapSizes.ofLock(one.name())
+                    + HeapSizes.of(one.name().value())
+                    + HeapSizes.of(one.terms().value());
+        }
+        return bytes;
     }
 
     WaiterView view(LockName name, long clockNanos) {

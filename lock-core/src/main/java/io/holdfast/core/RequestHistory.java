@@ -160,8 +160,38 @@ final class RequestHistory {
                 .map(it -> it.view(state.clockNanos()));
     }
 
-    /** Refuses a request whose later duplicates could not be recognized. */
+    /**
+     * Refuses a longer list of requests for a hold or waiter if it exceeds a limit.
+     *
+     * @param what describes the list in the refusal
+     */
+    Optional<Outcome> refusalOfRequests(List<RequestIdentity> before, List<RequestIdentity> after, String what) {
+        if (after.size() > MAX_OPEN_REQUESTS) {
+            return Optional.of(new Outcome.LimitReached(what, MAX_OPEN_REQUESTS));
+        }
+        return after.size() > before.size() ? state.refusalIfReserveIsUsed() : Optional.empty();
+    }
+
+    /** Refuses a request whose later duplicates could not be recognized, or for whose answer there is no memory. */
     Optional<Outcome> refusalToRemember(RequestIdentity request, LeaseState.@Nullable OfSession session) {
+        return refusalToRemember(request, session, false);
+    }
+
+    /**
+     * Does the same for a request that can free memory.
+     *
+     * @param endsHold whether the request ends a hold, which frees more memory than its answer needs
+     */
+    Optional<Outcome> refusalToRemember(
+            RequestIdentity request, LeaseState.@Nullable OfSession session, boolean endsHold) {
+        // One answer for each session is always possible.
+        boolean isFurtherAnswer =
+                request instanceof RequestIdentity.Numbered && session != null && session.answers.size() > 0;
+        Optional<Outcome> refusal = refusalOfUnrecognizable(request, session);
+        return refusal.isEmpty() && isFurtherAnswer && !endsHold ? state.refusalIfReserveIsUsed() : refusal;
+    }
+
+    private Optional<Outcome> refusalOfUnrecognizable(RequestIdentity request, LeaseState.@Nullable OfSession session) {
         int max = state.limits.openRequestsPerSession();
         return switch (request) {
             case RequestIdentity.Identified one ->

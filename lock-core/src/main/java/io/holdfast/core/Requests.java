@@ -5,6 +5,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.FinishedRequest;
+import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
@@ -141,6 +142,11 @@ final class Requests {
             Outcome notHeld = new Outcome.NotHeld(state.holder(command.name()));
             return history.finish(null, command.request(), FinishedRequest.Answer.NOT_HELD, notHeld);
         }
+        // Without a grace period the hold ends at once, and no notice stays in memory.
+        Optional<Outcome> full = command.graceNanos() == 0 ? Optional.empty() : state.refusalIfReserveIsUsed();
+        if (full.isPresent()) {
+            return full.get();
+        }
         history.remember(
                 null,
                 command.request(),
@@ -206,15 +212,17 @@ final class Requests {
     }
 
     private Outcome release(Command.Release release, CommandContext context) {
-        Optional<Outcome> refusal = history.refusalToRemember(release.request(), context.session());
+        Hold hold = context.hold();
+        boolean isHeld = hold != null && hold.hasToken(release.token());
+        boolean isWhole = hold != null && (release.permits() == 0 || release.permits() == hold.permits());
+        Optional<Outcome> refusal = history.refusalToRemember(release.request(), context.session(), isHeld && isWhole);
         if (refusal.isPresent()) {
             return refusal.get();
         }
-        Hold hold = context.hold();
-        if (hold == null || !hold.hasToken(release.token())) {
+        if (hold == null || !isHeld) {
             return notHeld(release, context);
         }
-        if (release.permits() != 0 && release.permits() != hold.permits()) {
+        if (!isWhole) {
             return releasePermits(release, context, hold);
         }
         history.remember(context.session(), release.request(), FinishedRequest.released(hold.token()));
@@ -244,6 +252,12 @@ final class Requests {
         Hold hold = context.hold();
         if (hold == null || !hold.hasToken(proclaim.token())) {
             return notHeld(proclaim, context);
+        }
+        if (HeapSizes.of(proclaim.value()) > HeapSizes.of(hold.terms.value())) {
+            Optional<Outcome> full = state.refusalIfFull();
+            if (full.isPresent()) {
+                return full.get();
+            }
         }
         remember(proclaim, context, FinishedRequest.Answer.PROCLAIMED, hold.token());
         grants.proclaim(hold, proclaim.value());
@@ -324,8 +338,9 @@ final class Requests {
     /** The hold already has the requested mode. It keeps its token and answers this request too. */
     private Outcome keepMode(Command.Convert convert, CommandContext context, Hold hold) {
         List<RequestIdentity> requests = RequestHistory.add(hold.requests, convert.request(), context.session());
-        if (requests.size() > RequestHistory.MAX_OPEN_REQUESTS) {
-            return new Outcome.LimitReached("open requests of one hold", RequestHistory.MAX_OPEN_REQUESTS);
+        Optional<Outcome> refusal = history.refusalOfRequests(hold.requests, requests, "open requests of one hold");
+        if (refusal.isPresent()) {
+            return refusal.get();
         }
         grants.setRequests(hold, requests);
         return acquires.granted(hold);

@@ -47,6 +47,14 @@ import org.jspecify.annotations.Nullable;
 final class State {
     private static final int EVENTS_FROM = 2;
 
+    private static final int MIB_SHIFT = 20;
+
+    /** Existing sessions and holds can use this much beyond the memory limit, for answers, requests and notices. */
+    private static final long RESERVE_BYTES = 16L << MIB_SHIFT;
+
+    /** The data of a keyspace counts twice, because a snapshot copies its changed records. */
+    private static final int KEYSPACE_COPIES = 2;
+
     /** With the values that operators have set. */
     Limits limits;
 
@@ -127,12 +135,53 @@ final class State {
         return count <= max ? Optional.empty() : Optional.of(new Outcome.LimitReached(limit.words(), max));
     }
 
+    /** The heap that the store needs, without the histories, which have fixed limits (invariant I8). */
+    long bytes() {
+        long bytes = dirty.bytes() + locksByNamespace.bytes() + sessionsByNamespace.bytes();
+        for (HostedKeyspace keyspace : keyspaces.values()) {
+            bytes += KEYSPACE_COPIES * keyspace.bytes();
+        }
+        return bytes;
+    }
+
+    /** The bytes that are left below the memory limit; negative above it. */
+    private long freeBytes() {
+        return featureLevel < FeatureLevel.STORE_BYTES
+                ? Long.MAX_VALUE
+                : ((long) limits.most(Limit.STORE_MIB) << MIB_SHIFT) - bytes();
+    }
+
+    /** How much the keyspaces can still grow. */
+    long freeKeyspaceBytes() {
+        long free = freeBytes();
+        return free == Long.MAX_VALUE ? free : Math.max(0, free) / KEYSPACE_COPIES;
+    }
+
+    /** Refuses new data if the memory limit is reached. The last command that is accepted can exceed it. */
+    Optional<Outcome> refusalIfFull() {
+        return freeBytes() > 0 ? Optional.empty() : Optional.of(full());
+    }
+
+    /** Refuses a small addition to an existing session or hold if the reserve above the memory limit is used up too. */
+    Optional<Outcome> refusalIfReserveIsUsed() {
+        return freeBytes() > -RESERVE_BYTES ? Optional.empty() : Optional.of(full());
+    }
+
+    private Outcome full() {
+        return new Outcome.LimitReached(Limit.STORE_MIB.words(), limits.most(Limit.STORE_MIB));
+    }
+
+    /** Refuses further locks for one owner if there are too many, or if the store has no memory left. */
+    Optional<Outcome> refusalOfMoreLocks(LeaseState.@Nullable OfSession session, String principal, int count) {
+        return refusalOfLockCount(session, principal, count).or(this::refusalIfFull);
+    }
+
     /**
-     * Refuses further locks for one owner: a session has a limit of locks, and each new one-shot owner needs a lease.
+     * Refuses too many locks for one owner: a session has a limit of locks, and each new one-shot owner needs a lease.
      *
      * @param principal the principal for whose limit the locks would count; empty if there is none
      */
-    Optional<Outcome> refusalOfMoreLocks(LeaseState.@Nullable OfSession session, String principal, int count) {
+    Optional<Outcome> refusalOfLockCount(LeaseState.@Nullable OfSession session, String principal, int count) {
         Optional<Outcome> ofOwner = session != null
                 ? refusalOver(Limit.LOCKS_PER_SESSION, session.lockCount() + count)
                 : refusalOver(Limit.LEASES, leaseCount + 1);
@@ -147,6 +196,8 @@ final class State {
                     case LEASES -> view(limit, OptionalInt.of(leaseCount), Optional.empty());
                     case SESSIONS -> view(limit, OptionalInt.of(sessions.size()), Optional.empty());
                     case LOCKS -> view(limit, OptionalInt.of(locks.size()), Optional.empty());
+                    case STORE_MIB ->
+                        view(limit, OptionalInt.of((int) Math.ceilDiv(bytes(), 1L << MIB_SHIFT)), Optional.empty());
                     case LOCKS_PER_NAMESPACE -> view(limit, locksByNamespace);
                     case SESSIONS_PER_NAMESPACE -> view(limit, sessionsByNamespace);
                     case LOCKS_PER_PRINCIPAL -> view(limit, locksByPrincipal);
@@ -217,7 +268,10 @@ final class State {
     }
 
     /** {@return the new level} */
-    int raiseFeatureLevel(int level) {
+    int raiseFeatureLevel(int level, int storeMib) {
+        if (featureLevel < FeatureLevel.STORE_BYTES && storeMib != 0) {
+            setLimit(Limit.STORE_MIB, storeMib);
+        }
         if (featureLevel < EVENTS_FROM && level >= EVENTS_FROM) {
             events.skipUpTo(appliedIndex, clockNanos);
         }

@@ -4,16 +4,16 @@ import io.holdfast.core.command.LoggedEvent;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.OwnerImage;
 import io.holdfast.core.image.StoreImage;
+import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestedLock;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -29,29 +29,24 @@ final class StateRestorer {
     /** The first hold of each set, by its token. */
     private final NavigableMap<FencingToken, Hold> sets = new TreeMap<>();
 
-    /** The records of each keyspace. */
-    private final NavigableMap<String, SortedMap<String, String>> keyspaces = new TreeMap<>();
+    /** By the id of the keyspace. */
+    private final Map<String, KeyspaceType.Loader> keyspaces;
 
     private final LongStream.Builder sequences = LongStream.builder();
     private final LongStream.Builder tokens = LongStream.builder();
 
-    private StateRestorer(Limits limits, StoreImage store) {
-        this.state = new State(limits, store);
+    private StateRestorer(State state, StoreImage store, Map<String, KeyspaceType.Loader> keyspaces) {
+        this.state = state;
+        this.keyspaces = keyspaces;
         this.store = store;
         requireUpTo(store.clockNanos(), store.finished().evictedUpToNanos(), "finished: evicted up to");
         requireUpTo(store.clockNanos(), store.ended().evictedUpToNanos(), "ended: evicted up to");
     }
 
-    /**
-     * What the records contain.
-     *
-     * @param state the state, without keyspaces
-     * @param keyspaces the records of each keyspace by id
-     */
-    record Restored(State state, NavigableMap<String, SortedMap<String, String>> keyspaces) {}
-
-    static Restored of(Limits limits, StoreImage store, Iterable<Image> images) {
-        StateRestorer restorer = new StateRestorer(limits, store);
+    /** Adds the records and the keyspaces to a state that was created from the store record. */
+    static void restore(
+            State state, StoreImage store, Iterable<Image> images, Map<String, KeyspaceType.Loader> keyspaces) {
+        StateRestorer restorer = new StateRestorer(state, store, keyspaces);
         for (Image image : images) {
             try {
                 restorer.add(image);
@@ -63,7 +58,7 @@ final class StateRestorer {
         require(restorer.state.events.isComplete(), "the latest events are missing");
         requireDistinct(restorer.sequences, "sequence");
         requireDistinct(restorer.tokens, "token");
-        return new Restored(restorer.state, restorer.keyspaces);
+        keyspaces.forEach((id, loader) -> state.keyspaces.put(id, loader.finish()));
     }
 
     private void add(Image image) {
@@ -75,9 +70,16 @@ final class StateRestorer {
             case Image.OfFinished it -> restoreFinished(it);
             case Image.OfEnded it -> restoreEnded(it);
             case Image.OfEvent it -> restoreEvent(it.event());
-            case Image.OfKeyspace it ->
-                keyspaces.computeIfAbsent(it.keyspace(), id -> new TreeMap<>()).put(it.id(), it.content());
+            case Image.OfKeyspace it -> restoreKeyspaceRecord(it);
         }
+    }
+
+    private void restoreKeyspaceRecord(Image.OfKeyspace it) {
+        KeyspaceType.Loader loader = keyspaces.get(it.keyspace());
+        if (loader == null) {
+            throw new IllegalArgumentException("this program does not support keyspace " + it.keyspace());
+        }
+        loader.add(it.id(), it.content());
     }
 
     private void restoreSession(Image.OfSession it) {
@@ -93,6 +95,7 @@ final class StateRestorer {
         session.answers.restore(it.seenUpTo(), it.answers());
         require(!state.sessions.containsKey(it.session()), "the record occurs twice");
         state.addSession(session);
+        state.dirty.count(session);
         addDeadline(session);
     }
 
@@ -120,6 +123,7 @@ final class StateRestorer {
         lease.attach(hold);
         lock.holders = lock.holders.with(hold);
         state.locksByPrincipal.add(lease.principal());
+        state.dirty.count(hold);
     }
 
     private void restoreNotice(Hold hold, Image.Revocation it) {
@@ -160,6 +164,7 @@ final class StateRestorer {
             state.deadlines.add(waiter);
         }
         state.addWaiter(waiter);
+        state.dirty.count(waiter);
     }
 
     private void restoreDelay(Image.OfDelay it) {
@@ -168,6 +173,7 @@ final class StateRestorer {
         checkSequence(it.sequence());
         lock.delay = new LockDelay(lock, it.sequence(), it.deadlineNanos());
         state.deadlines.add(lock.delay);
+        state.dirty.count(lock.delay);
     }
 
     /** Returns the lock, and checks that the owner neither holds it nor waits for it. */

@@ -34,8 +34,19 @@ final class FakeKeyspace implements HostedKeyspace {
         }
 
         @Override
-        public HostedKeyspace restore(KeyspaceLocks locks, SortedMap<String, String> records) {
-            return new FakeKeyspace(locks, records);
+        public Loader loader(KeyspaceLocks locks) {
+            SortedMap<String, String> records = new TreeMap<>();
+            return new Loader() {
+                @Override
+                public void add(String id, String content) {
+                    records.put(id, content);
+                }
+
+                @Override
+                public HostedKeyspace finish() {
+                    return new FakeKeyspace(locks, records);
+                }
+            };
         }
     };
 
@@ -102,6 +113,11 @@ final class FakeKeyspace implements HostedKeyspace {
         if (keys.remove(name.value()) != null) {
             changed.add(name.value());
         }
+    }
+
+    @Override
+    public long bytes() {
+        return 1_000L * keys.size();
     }
 
     @Override

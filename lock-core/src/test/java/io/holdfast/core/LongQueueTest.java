@@ -42,7 +42,7 @@ class LongQueueTest {
     @BeforeEach
     void queue() throws ReflectiveOperationException {
         move(0);
-        state.raiseFeatureLevel(2);
+        state.raiseFeatureLevel(2, 0);
         leases.open(new Command.OpenSession(ASKER.session(), 0, Bounds.MAX_TTL_NANOS, ""));
         run(acquire(ASKER, MINE, 0, Bounds.WAIT_FOREVER));
         run(acquire(new LeaseOwner.OneShot("waits for mine"), MINE, Bounds.MAX_TTL_NANOS, Bounds.WAIT_FOREVER));

@@ -38,7 +38,10 @@ final class ModelComparison {
     /** One log entry. */
     record Entry(Position position, List<Command> commands) {}
 
-    private static final List<Limit> LIMITS = List.of(Limit.values());
+    /** The model knows nothing about memory. {@link #checkBytes} and {@link MemoryLimitTest} cover that limit. */
+    private static final List<Limit> LIMITS =
+            Stream.of(Limit.values()).filter(it -> it != Limit.STORE_MIB).toList();
+
     private static final long MILLI = 1_000_000;
     private static final int[] LEVELS = {1, FeatureLevel.NEWEST, 2};
     private static final long[] TTLS = {100, 100, 200, 300, 500, 700, 1_000, 3_000, 150, 100, 400, 2_000};
@@ -231,11 +234,18 @@ final class ModelComparison {
         assertThat(table.featureLevel()).isEqualTo(naive.featureLevel);
         assertThat(replay.digest()).isEqualTo(table.digest());
         compareChecks();
+        checkBytes();
         // I7: unused locks leave nothing behind except the limited histories.
         if (naive.claims.isEmpty() && naive.lockDelays.isEmpty()) {
             assertThat(table.locks("", "", 1, 0)).isEmpty();
         }
         assertThat(naive.rememberedRequests()).isLessThanOrEqualTo(limits.finishedRequests());
+    }
+
+    /** The running account of bytes is that of a table that is built from the same records. */
+    private void checkBytes() {
+        LockTable rebuilt = LockTable.restore(limits, replay.takeChanges().store(), replay.images());
+        assertThat(table.bytes()).as("bytes").isEqualTo(rebuilt.bytes());
     }
 
     /** Checks each existing token, and one between. */

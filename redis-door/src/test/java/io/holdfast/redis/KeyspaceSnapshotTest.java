@@ -30,7 +30,7 @@ class KeyspaceSnapshotTest {
                     record.ifPresentOrElse(content -> snapshot.put(id, content), () -> snapshot.remove(id));
                 });
                 TokenCounter restoredTokens = new TokenCounter(tokens.last());
-                Keyspace restored = Keyspace.restore(LIMITS, restoredTokens, snapshot);
+                Keyspace restored = restore(restoredTokens, snapshot);
                 assertThat(restored.digest())
                         .as("seed %d, round %d", seed, round)
                         .isEqualTo(original.digest());
@@ -78,16 +78,22 @@ class KeyspaceSnapshotTest {
                         "5",
                         "script:63143b6f8007b98c53ca2149822777b3566f9241",
                         "1:56:return"));
-        assertThat(Keyspace.restore(LIMITS, new TokenCounter(0), records).digest())
-                .isEqualTo(keyspace.digest());
+        assertThat(restore(new TokenCounter(0), records).digest()).isEqualTo(keyspace.digest());
     }
 
     @Test
     void a_damaged_record_is_refused() {
         for (Map<String, String> records :
                 List.of(Map.of("key:a", "1:1"), Map.of("key:a", "9:1"), Map.of("other", ""), Map.of("revision", "x"))) {
-            assertThatThrownBy(() -> Keyspace.restore(LIMITS, new TokenCounter(0), records))
+            assertThatThrownBy(() -> restore(new TokenCounter(0), records))
                     .isInstanceOf(IllegalArgumentException.class);
         }
+    }
+
+    private static Keyspace restore(TokenCounter tokens, Map<String, String> records) {
+        Keyspace keyspace = new Keyspace(LIMITS, tokens);
+        records.forEach(keyspace::load);
+        keyspace.finishLoading();
+        return keyspace;
     }
 }

@@ -406,11 +406,26 @@ public sealed interface Command {
      * Raises the feature level of the store, so that nodes may use the commands of that level. Never lowers it.
      *
      * @param level the new level, ≥ 1. Every node must support it; a node that does not stops at this entry
+     * @param storeMib the value for {@link Limit#STORE_MIB} if this command makes the store reach {@link
+     *     FeatureLevel#STORE_BYTES}; 0 for the default, and for lower levels
      */
-    record RaiseFeatureLevel(int level) implements Command {
-        /** Refuses a level below 1. */
+    record RaiseFeatureLevel(int level, int storeMib) implements Command {
+        /** Refuses a level below 1, and a limit that the level does not have. */
         public RaiseFeatureLevel {
             RecordChecks.atLeast(1, level, "feature level");
+            RecordChecks.limit(Limit.STORE_MIB, storeMib);
+            if (storeMib != 0) {
+                RecordChecks.atLeast(FeatureLevel.STORE_BYTES, level, "feature level with a memory limit");
+            }
+        }
+
+        /**
+         * Creates a command that keeps the default limit.
+         *
+         * @param level as above
+         */
+        public RaiseFeatureLevel(int level) {
+            this(level, 0);
         }
     }
 

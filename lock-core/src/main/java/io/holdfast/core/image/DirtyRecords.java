@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
  * The sessions, holds, waiters and lock-delays that have changed since the latest snapshot.
  *
  * <p>Objects without a mark are unchanged. An object that was created and removed between two snapshots has no mark either, so the number of marks stays limited.
+ *
+ * <p>Each change of an object passes through here, so this class also adds up the sizes of all objects.
  */
 public final class DirtyRecords {
     /** The change of one record: its current object, or null if it was removed; and whether the latest snapshot contains the key. */
@@ -19,21 +21,37 @@ public final class DirtyRecords {
     // Sorted map instead of a hash map, because clients choose the names and could cause hash collisions.
     private final NavigableMap<ImageKey, Mark> marks = new TreeMap<>();
 
+    private long bytes;
+
+    /** {@return the sum of {@link SnapshotRecord#bytes} over all objects that exist, changed or not} */
+    public long bytes() {
+        return bytes;
+    }
+
+    /** Counts the present size of an object without marking it, as is right for an object from a snapshot. */
+    public void count(SnapshotRecord entry) {
+        int now = entry.bytes();
+        bytes += now - entry.exchangeCountedBytes(now);
+    }
+
     public int size() {
         return marks.size();
     }
 
     public void added(SnapshotRecord entry) {
+        count(entry);
         // An existing mark belongs to a saved record that was removed.
         marks.merge(entry.key(), new Mark(entry, false), (gone, made) -> new Mark(entry, true));
     }
 
     /** Marks an object that exists. Must not be called for a removed one, which would come back. */
     public void changed(SnapshotRecord entry) {
+        count(entry);
         marks.computeIfAbsent(entry.key(), key -> new Mark(entry, true));
     }
 
     public void removed(SnapshotRecord entry) {
+        bytes -= entry.exchangeCountedBytes(0);
         // Without a mark, the latest snapshot contains the record.
         marks.compute(entry.key(), (key, mark) -> mark == null || mark.isSaved ? GONE : null);
     }

@@ -5,4 +5,10 @@ public interface SnapshotRecord {
     ImageKey key();
 
     Image image();
+
+    /** {@return the heap that the object needs now, by {@link io.holdfast.core.model.HeapSizes}} */
+    int bytes();
+
+    /** Stores the size with which {@link DirtyRecords} counts the object, and returns the previous one; 0 at first. */
+    int exchangeCountedBytes(int bytes);
 }

@@ -28,6 +28,12 @@ public interface HostedKeyspace {
      */
     void holdEnded(LockName name);
 
+    /**
+     * {@return an upper estimate of the heap that the keyspace needs, without the holds of its keys} It depends only on
+     * the content, so it is the same after a restore. The lock table asks for it before each grant, so it must be quick.
+     */
+    long bytes();
+
     /** {@return the number of records that {@link #takeChanges} would return} */
     int changeCount();
 

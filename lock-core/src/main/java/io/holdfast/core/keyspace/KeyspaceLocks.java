@@ -31,13 +31,19 @@ public interface KeyspaceLocks {
     Optional<OtherOwner> otherOwner(LockName name);
 
     /**
-     * Checks the limits of the store before a key is created. Keys that the same command has created are not counted yet.
+     * Checks the limits of the store before a key is created, except {@link #freeBytes}. Keys that the same command has created are not counted yet.
      *
      * @param name the lock
      * @param principal the principal of the client; empty if there is none
      * @return the limit that is reached, for people; empty if the key can be created
      */
     Optional<String> limitReached(LockName name, String principal);
+
+    /**
+     * {@return by how much {@link HostedKeyspace#bytes} can still grow before the store reaches its memory limit} It is
+     * 0 in a full store, and {@link Long#MAX_VALUE} below {@link io.holdfast.core.model.FeatureLevel#STORE_BYTES}.
+     */
+    long freeBytes();
 
     /** {@return a fencing token, greater than all earlier ones} */
     FencingToken nextToken();

@@ -1,19 +1,30 @@
 package io.holdfast.core.keyspace;
 
-import java.util.SortedMap;
-
 /** Creates the keyspace of one protocol. Every node of a cluster needs the same types, even if it does not serve the protocol. */
 public interface KeyspaceType {
     /** {@return the name in log entries and snapshots: 1 to 32 lower-case letters; never changes} */
     String id();
 
     /**
-     * Creates a keyspace from the records of a snapshot.
+     * Starts to create a keyspace, from the records of a snapshot or without any.
      *
-     * @param locks the lock table, which already has the holds of all keys. Must not be called yet
-     * @param records all records by id; empty for a new store
-     * @return the keyspace, which continues like the one that wrote the records
-     * @throws IllegalArgumentException if a record is damaged
+     * @param locks the lock table. Must not be called before the first command
+     * @return receives the records
      */
-    HostedKeyspace restore(KeyspaceLocks locks, SortedMap<String, String> records);
+    Loader loader(KeyspaceLocks locks);
+
+    /** Builds a keyspace record by record, so that the records are never in memory all at once (invariant I8). */
+    interface Loader {
+        /**
+         * Adds a record. The records come in any order.
+         *
+         * @param id the id of the record
+         * @param content its content
+         * @throws IllegalArgumentException if the record is damaged
+         */
+        void add(String id, String content);
+
+        /** {@return the keyspace, which continues like the one that wrote the records} */
+        HostedKeyspace finish();
+    }
 }

@@ -3,13 +3,16 @@ package io.holdfast.core.model;
 /** Feature levels. A cluster uses the commands of a level when all its nodes support that level. */
 public final class FeatureLevel {
     /** The highest feature level that this version supports. */
-    public static final int NEWEST = 4;
+    public static final int NEWEST = 5;
 
     /** From this feature level on, log entries and events contain the leader's wall time. */
     public static final int WALL_TIMES = 3;
 
     /** From this feature level on, the store contains keyspaces for clients of other protocols. */
     public static final int KEYSPACES = 4;
+
+    /** From this feature level on, {@link Limit#STORE_MIB} limits the memory of the store. */
+    public static final int STORE_BYTES = 5;
 
     /** From this feature level on, sessions and locks count for the principal of their client. */
     public static final int PRINCIPALS = 4;

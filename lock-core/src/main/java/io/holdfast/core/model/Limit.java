@@ -23,7 +23,10 @@ public enum Limit {
     /** Sessions that one principal has opened. */
     SESSIONS_PER_PRINCIPAL("sessions of one principal", 4_000_000, 100_000_000),
     /** Locks that all sessions and one-shot owners of one principal hold or wait for. A lock counts once for each of them. */
-    LOCKS_PER_PRINCIPAL("locks of one principal", 4_000_000, 100_000_000);
+    LOCKS_PER_PRINCIPAL("locks of one principal", 4_000_000, 100_000_000),
+
+    /** Memory for all sessions, locks, waiters and keyspaces by {@link HeapSizes}, in MiB. The default fits the default heap. */
+    STORE_MIB("MiB of memory for the store", 160, 1 << 20);
 
     private final String words;
     private final int usual;
@@ -49,6 +52,7 @@ public enum Limit {
     public int featureLevel() {
         return switch (this) {
             case SESSIONS_PER_PRINCIPAL, LOCKS_PER_PRINCIPAL -> FeatureLevel.PRINCIPALS;
+            case STORE_MIB -> FeatureLevel.STORE_BYTES;
             default -> 2;
         };
     }

@@ -69,7 +69,9 @@ final class CommandCodec {
             case Command.Release it -> out.setRelease(release(it));
             case Command.RenewHold it -> out.setRenewHold(renewHold(it));
             case Command.RaiseFeatureLevel it ->
-                out.setRaiseFeatureLevel(RaiseFeatureLevelRecord.newBuilder().setLevel(it.level()));
+                out.setRaiseFeatureLevel(RaiseFeatureLevelRecord.newBuilder()
+                        .setLevel(it.level())
+                        .setStoreMib(it.storeMib()));
             case Command.Convert it -> out.setConvert(convert(it));
             case Command.AcquireAll it -> out.setAcquireAll(acquireAll(it));
             case Command.GiveUpAll it -> out.setGiveUpAll(giveUpAll(it));
@@ -241,7 +243,7 @@ final class CommandCodec {
         if (raise.getLevel() > FeatureLevel.NEWEST) {
             throw UnsupportedFormatException.ofFeatureLevel(raise.getLevel());
         }
-        return new Command.RaiseFeatureLevel(raise.getLevel());
+        return new Command.RaiseFeatureLevel(raise.getLevel(), raise.getStoreMib());
     }
 
     private static ConvertRecord.Builder convert(Command.Convert convert) {

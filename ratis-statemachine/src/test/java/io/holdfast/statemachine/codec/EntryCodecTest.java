@@ -37,7 +37,8 @@ class EntryCodecTest {
             "/log-format-1.properties",
             "/log-format-2.properties",
             "/log-format-3.properties",
-            "/log-format-4.properties");
+            "/log-format-4.properties",
+            "/log-format-5.properties");
 
     static List<String> names() {
         return List.copyOf(SAMPLES.keySet());
@@ -65,26 +66,26 @@ class EntryCodecTest {
 
     @Test
     void a_newer_log_format_is_rejected_with_both_versions_in_the_message() {
-        byte[] newer = EntryCodec.envelope(5, ByteString.copyFromUtf8("whatever that may be"));
+        byte[] newer = EntryCodec.envelope(6, ByteString.copyFromUtf8("whatever that may be"));
 
         assertThatThrownBy(() -> EntryCodec.decode(newer))
                 .isInstanceOf(UnsupportedFormatException.class)
-                .hasMessageContaining("log format 5")
-                .hasMessageContaining("up to 4");
+                .hasMessageContaining("log format 6")
+                .hasMessageContaining("up to 5");
     }
 
     @Test
     void an_unknown_feature_level_is_neither_written_nor_read() {
-        Entry entry = new Entry(1, 2, List.of(new Command.RaiseFeatureLevel(5)));
+        Entry entry = new Entry(1, 2, List.of(new Command.RaiseFeatureLevel(6)));
 
         assertThatThrownBy(() -> EntryCodec.encode(entry))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("feature level 5")
-                .hasMessageContaining("up to 4");
-        assertThatThrownBy(() -> EntryCodec.decode(body(4, raise(5))))
+                .hasMessageContaining("feature level 6")
+                .hasMessageContaining("up to 5");
+        assertThatThrownBy(() -> EntryCodec.decode(body(5, raise(6))))
                 .isInstanceOf(UnsupportedFormatException.class)
-                .hasMessageContaining("feature level 5")
-                .hasMessageContaining("up to 4")
+                .hasMessageContaining("feature level 6")
+                .hasMessageContaining("up to 5")
                 .hasMessageContaining("newer version");
     }
 

@@ -49,6 +49,8 @@ final class SampleEntries {
         entries.put("4-raise-to-4", new Entry(-2, 17 * SECOND, List.of(raise(4))));
         commandsWithPrincipal()
                 .forEach((name, command) -> entries.put("4-" + name, new Entry(-2, 17 * SECOND, List.of(command))));
+        entries.put("5-raise-to-5", new Entry(-2, 17 * SECOND, List.of(new Command.RaiseFeatureLevel(5, 928))));
+        setLimits(5).forEach((name, command) -> entries.put("5-" + name, new Entry(-2, 17 * SECOND, List.of(command))));
         return entries;
     }
 

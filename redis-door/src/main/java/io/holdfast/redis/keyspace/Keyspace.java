@@ -153,35 +153,41 @@ public final class Keyspace {
     }
 
     /**
-     * Restores a keyspace.
+     * Adds a snapshot record to a new keyspace. The records come in any order, and {@link #finishLoading} follows them.
      *
-     * @param limits its bounds
-     * @param holds the lock table, which already has the holds of all keys
-     * @param records all snapshot records by id, in any order
-     * @return the keyspace, which gives the same replies as the one that wrote the records
-     * @throws IllegalArgumentException if a record is damaged
+     * @param id the id of the record
+     * @param content its content
+     * @throws IllegalArgumentException if the record is damaged
      */
-    public static Keyspace restore(KeyspaceLimits limits, KeyHolds holds, Map<String, String> records) {
-        Keyspace keyspace = new Keyspace(limits, holds);
-        List<LoadedScript> scripts = new ArrayList<>();
-        records.forEach((id, content) -> {
-            if (id.startsWith(KEY_RECORD)) {
-                StoredKey key = KeyRecord.read(id.substring(KEY_RECORD.length()), content);
-                keyspace.insert(key);
-                keyspace.revision = Math.max(keyspace.revision, key.revision);
-            } else if (id.startsWith(SCRIPT_RECORD)) {
-                List<String> parts = KeyRecord.split(content);
-                scripts.add(new LoadedScript(Long.parseLong(parts.get(0)), LuaScript.compile(parts.get(1))));
-            } else if (id.equals(REVISION_RECORD)) {
-                keyspace.revision = Math.max(keyspace.revision, Long.parseLong(content));
-            } else {
-                throw new IllegalArgumentException("unknown record '" + id + "'");
-            }
-        });
-        scripts.sort(Comparator.comparingLong(LoadedScript::revision));
-        scripts.forEach(script -> keyspace.scripts.put(script.script().sha1(), script));
-        keyspace.dirtyKeys.clear();
-        return keyspace;
+    public void load(String id, String content) {
+        if (id.startsWith(KEY_RECORD)) {
+            StoredKey key = KeyRecord.read(id.substring(KEY_RECORD.length()), content);
+            insert(key);
+            dirtyKeys.remove(key.name);
+            revision = Math.max(revision, key.revision);
+        } else if (id.startsWith(SCRIPT_RECORD)) {
+            List<String> parts = KeyRecord.split(content);
+            LuaScript script = LuaScript.compile(parts.get(1));
+            scripts.put(script.sha1(), new LoadedScript(Long.parseLong(parts.get(0)), script));
+        } else if (id.equals(REVISION_RECORD)) {
+            revision = Math.max(revision, Long.parseLong(content));
+        } else {
+            throw new IllegalArgumentException("unknown record '" + id + "'");
+        }
+    }
+
+    /** Ends the loading. The keyspace then gives the same replies as the one that wrote the records. */
+    public void finishLoading() {
+        List<LoadedScript> oldestFirst = scripts.values().stream()
+                .sorted(Comparator.comparingLong(LoadedScript::revision))
+                .toList();
+        scripts.clear();
+        oldestFirst.forEach(script -> scripts.put(script.script().sha1(), script));
+    }
+
+    /** {@return the heap that the keys need} */
+    long bytes() {
+        return usedBytes;
     }
 
     /** {@return the number of records that {@link #takeChanges} would return} */

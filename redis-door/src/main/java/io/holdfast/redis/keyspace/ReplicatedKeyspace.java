@@ -29,8 +29,20 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         }
 
         @Override
-        public HostedKeyspace restore(KeyspaceLocks locks, SortedMap<String, String> records) {
-            return new ReplicatedKeyspace(Keyspace.restore(KeyspaceLimits.DEFAULT, new LockHolds(locks), records));
+        public Loader loader(KeyspaceLocks locks) {
+            Keyspace keyspace = new Keyspace(KeyspaceLimits.DEFAULT, new LockHolds(locks));
+            return new Loader() {
+                @Override
+                public void add(String id, String content) {
+                    keyspace.load(id, content);
+                }
+
+                @Override
+                public HostedKeyspace finish() {
+                    keyspace.finishLoading();
+                    return new ReplicatedKeyspace(keyspace);
+                }
+            };
         }
     };
 
@@ -132,6 +144,11 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
     @Override
     public void holdEnded(LockName name) {
         keyspace.holdEnded(key(name));
+    }
+
+    @Override
+    public long bytes() {
+        return keyspace.bytes();
     }
 
     @Override

@@ -24,6 +24,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The principals as part of the replicated state. A pure function of its commands, like the lock table. */
 public final class AccessKeyspace implements HostedKeyspace {
@@ -35,13 +36,33 @@ public final class AccessKeyspace implements HostedKeyspace {
         }
 
         @Override
-        public HostedKeyspace restore(KeyspaceLocks locks, SortedMap<String, String> records) {
-            return new AccessKeyspace(records);
+        public Loader loader(KeyspaceLocks locks) {
+            AccessKeyspace keyspace = new AccessKeyspace(locks);
+            return new Loader() {
+                @Override
+                public void add(String id, String content) {
+                    keyspace.load(id, content);
+                }
+
+                @Override
+                public HostedKeyspace finish() {
+                    keyspace.policy = keyspace.newPolicy();
+                    return keyspace;
+                }
+            };
         }
     };
 
     static final int MAX_PRINCIPALS = 10_000;
     static final int MAX_TOKENS = 16;
+
+    /** Principals can use this much memory even if the store is full, so that operators can still replace a token. */
+    static final long RESERVED_BYTES = 4 << 20;
+
+    /** The heap for the objects of a principal, and for those of each permission or token. */
+    private static final int PRINCIPAL_BYTES = 320;
+
+    private static final int PART_BYTES = 160;
 
     /** How the ids of snapshot records begin. */
     private static final String PRINCIPAL = "principal:";
@@ -49,31 +70,34 @@ public final class AccessKeyspace implements HostedKeyspace {
     /** The record with the number of changes, the node secret, and whether requests need a principal. */
     private static final String SETTINGS = "settings";
 
+    private final KeyspaceLocks locks;
     private final NavigableMap<String, Principal> principals = new TreeMap<>();
     private final TreeSet<String> dirty = new TreeSet<>();
     private long revision;
     private String nodeSecret = "";
     private boolean isRequired;
-    private AccessPolicy policy;
+    private AccessPolicy policy = AccessPolicy.NONE;
+    private long bytes;
 
-    private AccessKeyspace(SortedMap<String, String> records) {
-        records.forEach((id, content) -> {
-            if (id.equals(SETTINGS)) {
-                List<String> parts = List.of(content.split(" ", -1));
-                revision = Long.parseLong(parts.get(0));
-                nodeSecret = parts.get(1);
-                isRequired = Boolean.parseBoolean(parts.get(2));
-            } else if (id.startsWith(PRINCIPAL)) {
-                try {
-                    principals.put(id.substring(PRINCIPAL.length()), Principal.parseFrom(content.getBytes(ISO_8859_1)));
-                } catch (InvalidProtocolBufferException e) {
-                    throw new IllegalArgumentException("the record '" + id + "' is damaged", e);
-                }
-            } else {
-                throw new IllegalArgumentException("unknown record '" + id + "'");
+    private AccessKeyspace(KeyspaceLocks locks) {
+        this.locks = locks;
+    }
+
+    private void load(String id, String content) {
+        if (id.equals(SETTINGS)) {
+            List<String> parts = List.of(content.split(" ", -1));
+            revision = Long.parseLong(parts.get(0));
+            nodeSecret = parts.get(1);
+            isRequired = Boolean.parseBoolean(parts.get(2));
+        } else if (id.startsWith(PRINCIPAL)) {
+            try {
+                put(id.substring(PRINCIPAL.length()), Principal.parseFrom(content.getBytes(ISO_8859_1)));
+            } catch (InvalidProtocolBufferException e) {
+                throw new IllegalArgumentException("the record '" + id + "' is damaged", e);
             }
-        });
-        policy = newPolicy();
+        } else {
+            throw new IllegalArgumentException("unknown record '" + id + "'");
+        }
     }
 
     /** {@return the principals in a lock table} */
@@ -154,9 +178,10 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     private String delete(String name) {
-        Principal before = principals.remove(name);
+        Principal before = principals.get(name);
+        put(name, null);
         if (before != null && isUseless()) {
-            principals.put(name, before);
+            put(name, before);
             return lastAdministrator();
         }
         dirty.add(PRINCIPAL + name);
@@ -208,19 +233,39 @@ public final class AccessKeyspace implements HostedKeyspace {
         return "";
     }
 
-    /** Stores a principal, unless nobody could change permissions afterwards. */
+    /** Stores a principal, unless there is no memory for it, or nobody could change permissions afterwards. */
     private String replace(Principal changed) {
-        Principal before = principals.put(changed.getName(), changed);
+        Principal before = principals.get(changed.getName());
+        long growth = bytesOf(changed) - bytesOf(before);
+        if (growth > locks.freeBytes() && bytes + growth > RESERVED_BYTES) {
+            return "LIMIT_REACHED limit reached: the store has no memory for more permissions (limit store-mib)";
+        }
+        put(changed.getName(), changed);
         if (isUseless()) {
-            if (before == null) {
-                principals.remove(changed.getName());
-            } else {
-                principals.put(changed.getName(), before);
-            }
+            put(changed.getName(), before);
             return lastAdministrator();
         }
         dirty.add(PRINCIPAL + changed.getName());
         return "";
+    }
+
+    /** Stores a principal, or removes it if it is null. */
+    private void put(String name, @Nullable Principal principal) {
+        Principal before = principal == null ? principals.remove(name) : principals.put(name, principal);
+        bytes += bytesOf(principal) - bytesOf(before);
+    }
+
+    private static long bytesOf(@Nullable Principal principal) {
+        return principal == null
+                ? 0
+                : PRINCIPAL_BYTES
+                        + (long) PART_BYTES * (principal.getPermissionsCount() + principal.getTokensCount())
+                        + 2L * principal.getSerializedSize();
+    }
+
+    @Override
+    public long bytes() {
+        return bytes;
     }
 
     private static String lastAdministrator() {
