@@ -94,6 +94,8 @@ const REMEDIES = {
   CERTIFICATE_EXPIRES: 'Replace the certificate.',
   CERTIFICATE_INVALID: 'Replace the certificate.',
   RAFT_PORT_OPEN: 'Use TLS between the nodes (tls.raft).',
+  WRONG_PEER: 'Correct the address, or stop the node of the other cluster.',
+  MEMBERS_DIFFER: 'Correct the members in its configuration file.',
 }
 
 const list = (ids, last) => (ids.length < 2 ? ids.join() : `${ids.slice(0, -1).join(', ')} ${last} ${ids.at(-1)}`)

@@ -10,11 +10,24 @@ import java.util.Optional;
  * @param leader the id of the leader, if one is known and ready
  * @param term the highest term of any member
  * @param nodes its members, sorted by id
+ * @param clusterId its random id, which changes when it is restored from a backup; empty if no member reports one
  */
-public record ClusterStatus(String cluster, Optional<String> leader, long term, List<Node> nodes) {
+public record ClusterStatus(String cluster, Optional<String> leader, long term, List<Node> nodes, String clusterId) {
     /** Copies the list. */
     public ClusterStatus {
         nodes = List.copyOf(nodes);
+    }
+
+    /**
+     * Creates the status of a cluster whose id is unknown.
+     *
+     * @param cluster see the record
+     * @param leader see the record
+     * @param term see the record
+     * @param nodes see the record
+     */
+    public ClusterStatus(String cluster, Optional<String> leader, long term, List<Node> nodes) {
+        this(cluster, leader, term, nodes, "");
     }
 
     /**

@@ -36,7 +36,7 @@ public final class ClusterCommand {
                 "Nodes with the same applied index have the same digest; if not, report it. With more than 100,000"
                         + " leases no digest is shown; 'backup' shows it.",
                 "'holdfast doctor' shows more, and what to do.",
-                "With -o json: cluster, leader, term, problems[], nodes[] (id, endpoint, role, reachable,"
+                "With -o json: cluster, clusterId, leader, term, problems[], nodes[] (id, endpoint, role, reachable,"
                         + " appliedIndex, digest, leases, version, serving, troubles[] (kind, message), featureLevel,"
                         + " featureLevelKnown).",
                 "Exit code: 0 the cluster has a leader, 3 it has none. With --check also 1: it has a leader, but"
@@ -78,6 +78,7 @@ public final class ClusterCommand {
         StringBuilder text = new StringBuilder("cluster");
         text.append(status.cluster().isEmpty() ? "" : " " + status.cluster());
         text.append(": ").append(leader).append('\n').append(TextTable.of(HEADS, rows));
+        text.append(status.clusterId().isEmpty() ? "" : "\ncluster id " + status.clusterId());
         text.append(featureLevels(status.nodes()));
         ClusterProblems.of(status).forEach(problem -> text.append('\n').append(problem));
         return text.toString();
@@ -112,6 +113,7 @@ public final class ClusterCommand {
     public static JsonObject json(ClusterStatus status) {
         return new JsonObject()
                 .put("cluster", status.cluster())
+                .put("clusterId", status.clusterId())
                 .put("leader", status.leader().orElse(""))
                 .put("term", status.term())
                 .put("problems", ClusterProblems.of(status))

@@ -106,6 +106,7 @@ final class MemberCommands {
             }
             List<MemberInfo> members =
                     client.admin().addMember(new MemberInfo(id, clientAddress, raftAddress), catchUp);
+            remindOfConfigurations();
             return print(json("added", id, members), text("added", id, members));
         }
     }
@@ -129,6 +130,7 @@ final class MemberCommands {
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
             List<MemberInfo> members = client.admin().removeMember(id);
+            remindOfConfigurations();
             return print(json("removed", id, members), text("removed", id, members));
         }
     }
@@ -157,6 +159,11 @@ final class MemberCommands {
             String leader = client.admin().transferLeadership(Optional.ofNullable(id));
             return print(new JsonObject().put("leader", leader), leader + " is the leader");
         }
+    }
+
+    private static void remindOfConfigurations() {
+        Printer.note("next: list the same members in the configuration file of each node; a node that loses its disk"
+                + " relies on that list");
     }
 
     private static String text(String change, String id, List<MemberInfo> members) {

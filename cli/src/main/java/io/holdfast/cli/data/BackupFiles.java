@@ -7,6 +7,7 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
+import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
@@ -17,6 +18,9 @@ import io.holdfast.server.node.StartException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
 /** Verifies and restores backups. It needs classes of the server, which the launcher leaves out for most commands; so the command classes, which the help always loads, do not contain this code. */
@@ -71,22 +75,26 @@ final class BackupFiles {
         });
     }
 
-    static ExitCode restore(Path backup, Path config, boolean isConfirmed, OutputOptions output) {
+    static ExitCode restore(Path backup, Path config, boolean isConfirmed, OptionalLong epoch, OutputOptions output) {
         return with(backup, () -> {
             try {
                 ServerConfig node = ConfigFile.loadWithoutNode(config);
                 if (!isConfirmed) {
-                    throw notConfirmed(BackupReader.verify(backup));
+                    throw notConfirmed(
+                            BackupReader.verify(backup),
+                            epoch.isEmpty() && node.members().size() > 1);
                 }
-                BackupRestorer.Restored restored = BackupRestorer.run(backup, node);
+                BackupRestorer.Restored restored = BackupRestorer.run(backup, node, epoch);
                 return output.print(json(backup, node, restored), text(backup, node, restored));
+            } catch (RestoreEpoch.BadEpochException e) {
+                throw CommandFailure.usage("epoch", "nothing was restored: " + e.getMessage());
             } catch (ConfigException | StartException e) {
                 throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
             }
         });
     }
 
-    private static CommandFailure notConfirmed(BackupManifest backup) {
+    private static CommandFailure notConfirmed(BackupManifest backup, boolean lacksEpoch) {
         return new CommandFailure(
                 ExitCode.USAGE,
                 "NEW_EPOCH_NOT_CONFIRMED",
@@ -94,7 +102,8 @@ final class BackupFiles {
                 "nothing was restored: the backup was made at " + backup.createdAt() + ", log index "
                         + backup.facts().index() + ", and all later changes of cluster "
                         + backup.facts().cluster()
-                        + " would be lost. If none of its nodes runs any more, confirm with --force-new-epoch");
+                        + " would be lost. If none of its nodes runs any more, confirm with --force-new-epoch"
+                        + (lacksEpoch ? ", and " + RestoreEpoch.advice(Instant.now()) : ""));
     }
 
     private static String text(Path backup, ServerConfig node, BackupRestorer.Restored restored) {
@@ -108,10 +117,26 @@ final class BackupFiles {
                 + restored.backup().createdAt()
                 + "\ndigest     " + facts.digest()
                 + "\nlog        continues after index " + restored.index()
+                + "\ncluster id " + restored.clusterId()
+                + warning(restored).map(it -> "\nwarning    " + it).orElse("")
                 + "\nnext       "
                 + (others.isEmpty()
                         ? "start the node"
-                        : "restore " + others + " from the same file, then start all nodes");
+                        : "restore " + others + " from the same file" + sameEpoch(restored) + ", then start all nodes");
+    }
+
+    private static String sameEpoch(BackupRestorer.Restored restored) {
+        return restored.epoch().isPresent()
+                ? " with --epoch " + restored.epoch().getAsLong()
+                : "";
+    }
+
+    private static Optional<String> warning(BackupRestorer.Restored restored) {
+        return restored.epoch().isPresent()
+                ? Optional.empty()
+                : Optional.of("if any backup of this cluster was restored since this one was made, fencing tokens will"
+                        + " be repeated. In that case, or if you are not sure, empty the data folder, repeat this command"
+                        + " and " + RestoreEpoch.advice(Instant.now()));
     }
 
     private static JsonObject json(Path backup, ServerConfig node, BackupRestorer.Restored restored) {
@@ -130,6 +155,9 @@ final class BackupFiles {
                                 .put("digest", facts.digest())
                                 .put("createdAt", restored.backup().createdAt()))
                 .put("index", restored.index())
+                .put("clusterId", restored.clusterId())
+                .put("epoch", restored.epoch().orElse(0))
+                .put("warning", warning(restored).orElse(""))
                 .put("digest", facts.digest());
     }
 }

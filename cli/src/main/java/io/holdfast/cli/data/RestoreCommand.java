@@ -3,7 +3,9 @@ package io.holdfast.cli.data;
 import io.holdfast.cli.options.OutputOptions;
 import io.holdfast.cli.output.ExitCode;
 import java.nio.file.Path;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -15,13 +17,14 @@ import picocli.CommandLine.Parameters;
         description = "Creates the data folder of a new node from a backup.",
         footer = {
             "",
-            "Run it once for each member, with its own --config and the same FILE; then start all nodes. The data folder must be empty.",
+            "Run it once for each member, with its own --config and the same FILE and --epoch; then start all nodes. The data folder must be empty.",
             "Make sure that no node of the old cluster runs or will run again: both clusters would grant the same locks.",
-            "Changes after the backup are lost: locks that were released since then are held until their leases expire. New fencing tokens are greater than all old ones.",
-            "Exit code: 0 restored, 1 the backup is damaged or from a newer version, 2 bad configuration, data folder or confirmation.",
+            "Changes after the backup are lost: locks that were released since then are held until their leases expire.",
+            "With --epoch, or for a single node, new fencing tokens are greater than all earlier ones. Otherwise they repeat those of an earlier restore of the same backup.",
+            "Exit code: 0 restored, 1 the backup is damaged or from a newer version, 2 bad configuration, data folder, epoch or confirmation.",
             "",
             "Examples:",
-            "  holdfast restore locks.zip --config /etc/holdfast/node.yaml --force-new-epoch"
+            "  holdfast restore locks.zip --config /etc/holdfast/node.yaml --force-new-epoch --epoch 1798272000"
         })
 public final class RestoreCommand implements Callable<ExitCode> {
     @Mixin
@@ -36,8 +39,17 @@ public final class RestoreCommand implements Callable<ExitCode> {
     @Option(names = "--force-new-epoch", description = "Confirm that changes after the backup are lost.")
     private boolean isConfirmed;
 
+    @Option(
+            names = "--epoch",
+            paramLabel = "SECONDS",
+            description =
+                    "The Unix time after the old cluster has stopped: run 'date +%%s' once, and give all members the"
+                            + " same number. A single node uses the present time by default.")
+    private @Nullable Long epoch;
+
     @Override
     public ExitCode call() {
-        return BackupFiles.restore(file, config, isConfirmed, output);
+        return BackupFiles.restore(
+                file, config, isConfirmed, epoch == null ? OptionalLong.empty() : OptionalLong.of(epoch), output);
     }
 }

@@ -17,5 +17,8 @@ public final class FeatureLevel {
     /** From this feature level on, sessions and locks count for the principal of their client. */
     public static final int PRINCIPALS = 4;
 
+    /** The first level at which a cluster has an id, which its nodes check. */
+    public static final int CLUSTER_ID = 5;
+
     private FeatureLevel() {}
 }

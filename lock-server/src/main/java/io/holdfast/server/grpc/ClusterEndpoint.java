@@ -103,6 +103,7 @@ final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImplBase {
         Cluster.View view = cluster.view();
         Health health = operations.health();
         status.setCluster(identity.cluster())
+                .setClusterId(cluster.clusterId())
                 .setNodeId(identity.nodeId())
                 .setVersion(identity.version())
                 .setRole(GetNodeStatusResponse.Role.valueOf(view.role().name()))

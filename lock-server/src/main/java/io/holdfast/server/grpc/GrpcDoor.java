@@ -124,7 +124,7 @@ public final class GrpcDoor {
             DoorSecurity security) {
         TRANSPORT_LOG.setLevel(Level.OFF);
         readThreads.allowCoreThreadTimeOut(true);
-        peers = new PeerForwarder(identity.nodeId(), config.forwardTimeout(), ioThreads, security);
+        peers = new PeerForwarder(identity.nodeId(), cluster::clusterId, config.forwardTimeout(), ioThreads, security);
         LeaderRouter router =
                 new LeaderRouter(identity.nodeId(), cluster, store, peers, config.leaderWait(), timer, readThreads);
         AccessControl access = security.access();
@@ -162,7 +162,7 @@ public final class GrpcDoor {
         builder.addService(StrictRequests.forServer(
                 access.secure(StrictRequests.parse(callStreams.service(), MAX_TRANSPORT_BYTES, onTooLarge))));
         // The last interceptor is the outermost one, so the metrics include refused calls.
-        builder.intercept(PeerForwarder.recognizer());
+        builder.intercept(peers.recognizer());
         security.secure(builder);
         builder.intercept(new StrictRequests());
         builder.intercept(metrics);

@@ -41,8 +41,8 @@ public final class InMemoryDoor {
     public static List<ServerServiceDefinition> services(String endpoint, ReplicatedStore store, WatchHub watchers) {
         Cluster cluster = new SingleNode(new Cluster.Member(NODE, endpoint, endpoint));
         // Neither the forwarder nor the timer starts a thread, because this node always leads.
-        PeerForwarder peers =
-                new PeerForwarder(NODE, GRPC.forwardTimeout(), new DefaultEventLoopGroup(1), DoorSecurity.NONE);
+        PeerForwarder peers = new PeerForwarder(
+                NODE, () -> "", GRPC.forwardTimeout(), new DefaultEventLoopGroup(1), DoorSecurity.NONE);
         LeaderRouter router = new LeaderRouter(
                 NODE,
                 cluster,

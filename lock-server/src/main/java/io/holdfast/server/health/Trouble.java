@@ -34,6 +34,10 @@ public record Trouble(Kind kind, String message) {
         /** Clients or other nodes refuse the certificate of the node. */
         CERTIFICATE_INVALID,
         /** Every program that reaches the Raft port can change the cluster. */
-        RAFT_PORT_OPEN
+        RAFT_PORT_OPEN,
+        /** A Raft address leads to another node than the member, or a node of another cluster sends requests. */
+        WRONG_PEER,
+        /** The members in the configuration file are not those of the cluster. */
+        MEMBERS_DIFFER
     }
 }

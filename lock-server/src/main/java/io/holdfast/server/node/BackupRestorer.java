@@ -2,20 +2,28 @@ package io.holdfast.server.node;
 
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
+import io.holdfast.server.backup.RestoreEpoch;
+import io.holdfast.server.backup.RestoreEpoch.BadEpochException;
 import io.holdfast.server.backup.UnusableBackupException;
+import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.ratis.folder.RaftSeed;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
-import io.holdfast.statemachine.snapshot.BackupSeed;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Restores a backup into the data folder of a node before its first start. All members of the new cluster must restore the same backup. */
@@ -26,7 +34,10 @@ public final class BackupRestorer {
     private final Path backup;
     private final ServerConfig config;
 
-    private BackupRestorer(Path backup, ServerConfig config) {
+    private final OptionalLong givenEpoch;
+
+    private BackupRestorer(Path backup, ServerConfig config, OptionalLong givenEpoch) {
+        this.givenEpoch = givenEpoch;
         this.backup = backup;
         this.config = config;
     }
@@ -36,20 +47,25 @@ public final class BackupRestorer {
      *
      * @param backup the description of the backup
      * @param index the log index after which the new cluster continues
+     * @param epoch the epoch; empty if another restore of this backup can repeat the tokens of this one
+     * @param clusterId the id of the new cluster, which must be the same on all members
      */
-    public record Restored(BackupManifest backup, long index) {}
+    public record Restored(BackupManifest backup, long index, OptionalLong epoch, String clusterId) {}
 
     /**
      * Restores a backup. If this fails, the data folder is empty again.
      *
      * @param backup the backup file
      * @param config the configuration of a member of the new cluster
+     * @param epoch see {@link RestoreEpoch}; empty if the operator gave none
      * @return the state from which the node will start
      * @throws UnusableBackupException if the backup is damaged or has an unknown format
      * @throws StartException if the data folder is not empty or cannot be used
+     * @throws BadEpochException if the epoch is missing or cannot be used
      */
-    public static Restored run(Path backup, ServerConfig config) throws StartException, UnusableBackupException {
-        BackupRestorer restorer = new BackupRestorer(backup, config);
+    public static Restored run(Path backup, ServerConfig config, OptionalLong epoch)
+            throws StartException, UnusableBackupException, BadEpochException {
+        BackupRestorer restorer = new BackupRestorer(backup, config, epoch);
         try {
             DataFolder folder = DataFolder.take(config);
             try {
@@ -78,19 +94,25 @@ public final class BackupRestorer {
         }
     }
 
-    private Restored restore() throws IOException {
+    private Restored restore() throws IOException, BadEpochException {
         boolean isDone = false;
         try {
             Path unpacked = config.data().resolve(UNPACKED);
             delete(unpacked);
             Files.createDirectory(unpacked);
             BackupManifest manifest = BackupReader.unpack(backup, unpacked);
-            long index = plant(manifest, unpacked);
+            RestoreEpoch epoch = RestoreEpoch.choose(
+                    givenEpoch,
+                    manifest.facts().index(),
+                    manifest.createdAt(),
+                    config.members().size(),
+                    Instant.now());
+            ClusterId id = plant(manifest, unpacked, epoch.indexesAhead());
             delete(unpacked);
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);
             isDone = true;
-            return new Restored(manifest, index);
+            return new Restored(manifest, id.index(), epoch.seconds(), id.value());
         } finally {
             if (!isDone) {
                 clear();
@@ -98,20 +120,37 @@ public final class BackupRestorer {
         }
     }
 
-    private long plant(BackupManifest manifest, Path unpacked) throws IOException {
-        long index;
+    private ClusterId plant(BackupManifest manifest, Path unpacked, long indexesAhead) throws IOException {
+        ClusterId id;
         try {
-            index = RaftSeed.plant(RaftConnector.raftConfig(config, PeerTls.none()), unpacked);
+            id = RaftSeed.plant(
+                    RaftConnector.raftConfig(config, PeerTls.none()), unpacked, indexesAhead, seed(manifest));
         } catch (DamagedDataException e) {
             throw new UnusableBackupException(backup, "its files are not a snapshot: " + e.getMessage());
         }
-        long backupIndex = index - BackupSeed.INDEXES_AHEAD;
+        long backupIndex = id.index() - indexesAhead;
         if (backupIndex != manifest.facts().index()) {
             throw new UnusableBackupException(
                     backup,
                     "its manifest has log index " + manifest.facts().index() + ", but its files have " + backupIndex);
         }
-        return index;
+        return id;
+    }
+
+    /**
+     * Returns what the id of the new cluster is made from, besides its first log index. Several members restore without
+     * contact with each other, so they can only use what they have in common.
+     */
+    private byte[] seed(BackupManifest manifest) {
+        String seed = config.members().size() == 1
+                ? UUID.randomUUID().toString()
+                : String.join(
+                        "\n",
+                        config.cluster(),
+                        config.members().stream().map(MemberConfig::id).sorted().collect(Collectors.joining(",")),
+                        manifest.createdAt().toString(),
+                        manifest.facts().digest());
+        return seed.getBytes(StandardCharsets.UTF_8);
     }
 
     /** Deletes everything that the restore has created. */

@@ -38,7 +38,7 @@ final class HealthRule {
      * @param disk the state of the disk
      * @param snapshotFailure the reason if the last snapshot failed
      * @param certificateExpires when the certificate of the node expires, if there is one
-     * @param encryption other problems of certificates and encryption
+     * @param others the problems that other parts of the node have found
      * @param now the wall clock
      */
     record Observation(
@@ -50,7 +50,7 @@ final class HealthRule {
             DiskState disk,
             Optional<String> snapshotFailure,
             Optional<Instant> certificateExpires,
-            List<Trouble> encryption,
+            List<Trouble> others,
             Instant now) {}
 
     static Health judge(String node, Observation seen) {
@@ -64,7 +64,7 @@ final class HealthRule {
         seen.certificateExpires()
                 .flatMap(expiry -> certificate(expiry, seen.now()))
                 .ifPresent(troubles::add);
-        troubles.addAll(seen.encryption());
+        troubles.addAll(seen.others());
         // A leader cannot commit anything while its disk does not respond.
         boolean isBlocked = seen.disk().isStalled() && seen.view().role() == Cluster.Role.LEADER;
         return new Health(

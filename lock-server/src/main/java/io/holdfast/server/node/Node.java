@@ -68,6 +68,7 @@ public final class Node implements AutoCloseable {
     private final DataFolder folder;
     private final DoorSecurity security;
     private final Optional<Trouble> openRaftPort;
+    private final PeerTroubles peerTroubles;
     private final ExecutorService answers =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-answers", true));
     private final ScheduledThreadPoolExecutor timer =
@@ -95,6 +96,7 @@ public final class Node implements AutoCloseable {
         this.folder = folder;
         this.security = security;
         this.openRaftPort = TlsProblems.openRaftPort(config);
+        this.peerTroubles = new PeerTroubles(config);
         timer.setRemoveOnCancelPolicy(true);
         watchers = new WatchHub(
                 new WatchConfig(
@@ -314,18 +316,22 @@ public final class Node implements AutoCloseable {
     }
 
     private Health health(RaftNode started) {
+        Cluster.View view = cluster.view();
         return HealthRule.judge(
                 config.node(),
                 new HealthRule.Observation(
                         isStopping.get(),
-                        cluster.view(),
+                        view,
                         cluster.freshness().silenceMillis(),
                         cluster.progress(),
                         config.data().toString(),
                         started.disk(),
                         started.snapshotFailure(),
                         security.certificates().map(NodeCertificates::expires),
-                        encryptionProblems(),
+                        Stream.concat(
+                                        encryptionProblems().stream(),
+                                        peerTroubles.list(started.wrongPeers(), view).stream())
+                                .toList(),
                         Instant.now()));
     }
 
@@ -341,6 +347,7 @@ public final class Node implements AutoCloseable {
     private void maintain(RaftNode started) {
         started.poll();
         security.certificates().ifPresent(NodeCertificates::reloadIfChanged);
+        peerTroubles.reloadIfChanged();
         levels.poll();
         cluster.freshness().poll();
         security.access().recheckStreams();

@@ -25,6 +25,7 @@ import io.holdfast.statemachine.ratis.RaftStatus;
 import io.holdfast.statemachine.ratis.ReplicaListener;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.SnapshotPolicy;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import io.holdfast.v1.Member;
 import java.io.IOException;
@@ -69,9 +70,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
             RedisPort redis,
             AccessControl access,
             FatalListener fatal) {
-        this.configuredMembers = config.members().stream()
-                .map(it -> new Member(it.id(), it.client().toString(), it.raft().toString()))
-                .toList();
+        this.configuredMembers = PeerTroubles.members(config);
         this.metrics = metrics;
         this.watchers = watchers;
         this.redis = redis;
@@ -147,6 +146,21 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     public boolean isLeading() {
         Proposer created = proposer;
         return created != null && created.isLeading();
+    }
+
+    @Override
+    public String clusterId() {
+        return id().map(ClusterId::value).orElse("");
+    }
+
+    @Override
+    public long restoredIndex() {
+        return id().filter(ClusterId::isRestored).map(ClusterId::index).orElse(0L);
+    }
+
+    private Optional<ClusterId> id() {
+        RaftNode started = raft;
+        return started == null ? Optional.empty() : started.clusterId();
     }
 
     @Override

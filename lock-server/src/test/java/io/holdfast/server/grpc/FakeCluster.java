@@ -12,6 +12,8 @@ public final class FakeCluster implements Cluster {
     private Optional<String> leaderId = Optional.empty();
     private Optional<String> waiting = Optional.empty();
 
+    private volatile String clusterId = "";
+
     FakeCluster(String nodeId) {
         this.nodeId = nodeId;
     }
@@ -26,6 +28,15 @@ public final class FakeCluster implements Cluster {
 
     public synchronized void hasNoLeader() {
         leaderId = Optional.empty();
+    }
+
+    public void hasId(String id) {
+        clusterId = id;
+    }
+
+    @Override
+    public String clusterId() {
+        return clusterId;
     }
 
     synchronized void waitsFor(String what) {

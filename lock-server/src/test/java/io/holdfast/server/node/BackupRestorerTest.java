@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -43,7 +44,7 @@ class BackupRestorerTest {
     @Test
     void a_backup_whose_files_are_not_a_snapshot_is_refused() throws Exception {
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config))
+                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty()))
                 .withMessageStartingWith(backup + ": its files are not a snapshot: ");
 
         assertThat(names()).containsExactly("lock");
@@ -55,7 +56,7 @@ class BackupRestorerTest {
         Files.write(backup, List.of(new String(bytes, 0, bytes.length / 2, UTF_8)));
 
         assertThatExceptionOfType(UnusableBackupException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config))
+                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty()))
                 .withMessageStartingWith(backup + ": is not a complete ZIP file");
 
         assertThat(names()).containsExactly("lock");
@@ -66,7 +67,7 @@ class BackupRestorerTest {
         DataFolder.open(config).close();
 
         assertThatExceptionOfType(StartException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config))
+                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty()))
                 .withMessage(
                         config.file() + ": data is " + config.data()
                                 + ", which is not empty: it contains identity; name an empty or new folder, or move that file away");
@@ -79,7 +80,7 @@ class BackupRestorerTest {
         Files.writeString(config.data().resolve("mine"), "mine", UTF_8);
 
         assertThatExceptionOfType(StartException.class)
-                .isThrownBy(() -> BackupRestorer.run(backup, config))
+                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty()))
                 .withMessageContaining("it contains mine");
         assertThat(config.data().resolve("mine")).hasContent("mine");
     }
@@ -88,7 +89,8 @@ class BackupRestorerTest {
     void files_left_by_a_killed_restore_are_ignored() throws Exception {
         Files.createDirectories(config.data().resolve("restore.new/deep"));
 
-        assertThatExceptionOfType(UnusableBackupException.class).isThrownBy(() -> BackupRestorer.run(backup, config));
+        assertThatExceptionOfType(UnusableBackupException.class)
+                .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty()));
 
         assertThat(names()).containsExactly("lock");
     }

@@ -4,6 +4,7 @@ import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.members.LogProgress;
 import io.holdfast.statemachine.ratis.members.PeerProbe;
+import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.ratis.wire.PeerRpc;
 import java.io.IOException;
 import java.time.Duration;
@@ -48,6 +49,7 @@ final class LeaderWatch implements AutoCloseable {
 
     private final RaftNodeConfig config;
     private final RaftServer server;
+    private final PeerCheck check;
     private final RaftGroupId groupId;
     private final long heartbeatMillis;
 
@@ -55,9 +57,10 @@ final class LeaderWatch implements AutoCloseable {
     private @Nullable RaftPeer leader;
     private @Nullable Thread watcher;
 
-    LeaderWatch(RaftNodeConfig config, RaftServer server) {
+    LeaderWatch(RaftNodeConfig config, RaftServer server, PeerCheck check) {
         this.config = config;
         this.server = server;
+        this.check = check;
         this.groupId = RaftSettings.groupId(config);
         this.heartbeatMillis =
                 PeerRpc.heartbeatInterval(config.electionTimeoutMin()).toMillis();
@@ -133,7 +136,7 @@ final class LeaderWatch implements AutoCloseable {
         List<RaftPeer> others = division.getRaftConf().getCurrentPeers().stream()
                 .filter(it -> !it.getId().equals(peer.getId()) && !it.getId().equals(server.getId()))
                 .toList();
-        try (PeerProbe probe = new PeerProbe(config)) {
+        try (PeerProbe probe = new PeerProbe(config, check)) {
             Map<String, LogProgress> progress = probe.progress(others, PROBE_TIMEOUT);
             TermIndex last = division.getRaftLog().getLastEntryTermIndex();
             LogProgress own = last == null

@@ -1,6 +1,8 @@
 package io.holdfast.statemachine.ratis;
 
 import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.statemachine.codec.Entry;
 import io.holdfast.statemachine.codec.EntryCodec;
@@ -11,6 +13,8 @@ import io.holdfast.statemachine.ratis.config.SnapshotPolicy.ChangeCounts;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.GroupFolderSync;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.snapshot.RatisSnapshots;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
 import io.holdfast.statemachine.ratis.snapshot.Snapshotter;
@@ -73,9 +77,10 @@ public final class LockStateMachine extends BaseStateMachine {
 
     private final RatisSnapshots snapshots = new RatisSnapshots();
     private final SnapshotReloads reloads = new SnapshotReloads();
-    // Both are set before a node starts with this state machine.
+    // These are set before a node starts with this state machine.
     private @Nullable RaftNodeConfig config;
     private @Nullable FolderSync folders;
+    private @Nullable NodeIdentity identity;
     // Both are set when Ratis opens the log.
     private volatile @Nullable StateStore store;
     private volatile @Nullable Snapshotter snapshotter;
@@ -123,7 +128,8 @@ public final class LockStateMachine extends BaseStateMachine {
     }
 
     /** Sets the configuration of the node. Must be called before Ratis uses this state machine. */
-    void configure(RaftNodeConfig node) {
+    void configure(RaftNodeConfig node, NodeIdentity nodeIdentity) {
+        identity = nodeIdentity;
         config = node;
         RaftTrace.started(node.nodeId());
         folders = new GroupFolderSync(GroupFolder.of(node));
@@ -286,12 +292,33 @@ public final class LockStateMachine extends BaseStateMachine {
             throw new IllegalStateException("the last applied entry is " + last);
         }
         forceFileNames();
-        Entry entry =
-                EntryCodec.decode(logged.getStateMachineLogEntry().getLogData().toByteArray());
+        byte[] bytes = logged.getStateMachineLogEntry().getLogData().toByteArray();
+        Entry entry = EntryCodec.decode(bytes);
+        learnClusterId(logged.getIndex(), entry, bytes);
         ChangeCounts changes = table.apply(TermIndex.valueOf(logged.getTerm(), logged.getIndex()), entry, listener);
         Snapshotter taker = snapshotter;
         if (taker != null) {
             taker.applied(logged.getSerializedSize(), changes);
+        }
+    }
+
+    /**
+     * Makes the cluster id from the entry that raises the feature level to {@link FeatureLevel#CLUSTER_ID}, because all
+     * members check ids from then on. It is saved before the entry is applied, so no snapshot contains the entry earlier.
+     */
+    private void learnClusterId(long index, Entry entry, byte[] bytes) {
+        NodeIdentity node = identity;
+        if (node != null
+                && node.clusterId().isEmpty()
+                && entry.commands().stream()
+                        .anyMatch(it -> it instanceof Command.RaiseFeatureLevel raise
+                                && raise.level() >= FeatureLevel.CLUSTER_ID)
+                && read(LockTable::featureLevel) < FeatureLevel.CLUSTER_ID) {
+            try {
+                node.learn(ClusterId.ofEntry(index, bytes));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
     }
 

@@ -12,14 +12,19 @@ import io.holdfast.statemachine.ratis.folder.GroupFolderSync;
 import io.holdfast.statemachine.ratis.folder.PendingData;
 import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.members.Bootstrap;
 import io.holdfast.statemachine.ratis.members.MembershipChanges;
 import io.holdfast.statemachine.ratis.members.MembershipResult;
+import io.holdfast.statemachine.ratis.members.PeerProbe;
 import io.holdfast.statemachine.ratis.members.RemovalCheck;
 import io.holdfast.statemachine.ratis.members.RemovedException;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
+import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.ratis.wire.PeerRpc;
 import io.holdfast.statemachine.ratis.wire.RaftPortCounts;
+import io.holdfast.statemachine.ratis.wire.WrongPeers;
 import io.holdfast.statemachine.snapshot.StateFacts;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
@@ -66,22 +71,23 @@ public final class RaftNode implements AutoCloseable {
     private final LeaderWatch leaderWatch;
     private final MembershipChanges members;
     private final RemovalCheck removal;
-    private final RaftPortCounts portCounts;
+    private final PeerRpc.Settings port;
+    private final PeerCheck check;
 
     // Null if the node was certainly a member when it started.
     private volatile @Nullable Bootstrap bootstrap;
 
-    private RaftNode(
-            RaftNodeConfig config, LockStateMachine stateMachine, RaftServer server, RaftPortCounts portCounts) {
+    private RaftNode(RaftNodeConfig config, LockStateMachine stateMachine, RaftServer server, PeerRpc.Settings port) {
         this.config = config;
-        this.portCounts = portCounts;
+        this.port = port;
+        this.check = new PeerCheck(server, port.groupId(), port.identity(), port.refusals());
         this.groupId = RaftSettings.groupId(config);
         this.stateMachine = stateMachine;
         this.server = server;
-        this.members = new MembershipChanges(config, server);
+        this.members = new MembershipChanges(config, server, check);
         this.watch = new NodeWatch(config, server, stateMachine, this::transferBecauseOfDisk);
-        this.leaderWatch = new LeaderWatch(config, server);
-        this.removal = new RemovalCheck(config, server, stateMachine::fail);
+        this.leaderWatch = new LeaderWatch(config, server, check);
+        this.removal = new RemovalCheck(config, server, check, stateMachine::fail);
         stateMachine.explainClose(
                 () -> waiting().isPresent() ? "Ratis has closed the log of this node" : removal.whyClosed());
     }
@@ -106,6 +112,9 @@ public final class RaftNode implements AutoCloseable {
         if (membership == SavedMembership.REMOVED) {
             throw new RemovedException(config);
         }
+        if (!hasData) {
+            NodeIdentity.delete(config.folder());
+        }
         if (membership == SavedMembership.MEMBER && (hasData || isOnlyMember)) {
             return startUnchecked(config, stateMachine, RaftSettings.group(config));
         }
@@ -113,7 +122,8 @@ public final class RaftNode implements AutoCloseable {
             pendingData.hide();
         }
         RaftNode node = startUnchecked(config, stateMachine, null);
-        Bootstrap started = new Bootstrap(config, node.server, membership, hasData, stateMachine::fail);
+        Bootstrap started = new Bootstrap(
+                config, node.server, node.check, node.port.identity(), membership, hasData, stateMachine::fail);
         node.bootstrap = started;
         started.start();
         return node;
@@ -121,13 +131,29 @@ public final class RaftNode implements AutoCloseable {
 
     /** {@return how many connections the Raft port has closed because of its limits} */
     public RaftPortCounts portCounts() {
-        return portCounts;
+        return port.counts();
+    }
+
+    /** {@return the id of the cluster; empty while this node does not know it, or the cluster has none} */
+    public Optional<ClusterId> clusterId() {
+        return port.identity().clusterId();
+    }
+
+    /** {@return why this node has refused messages of other nodes in the last seconds} */
+    public List<String> wrongPeers() {
+        return port.refusals().recent();
+    }
+
+    /** {@return a probe with the identity of this node, which the caller must close} */
+    PeerProbe newProbe() {
+        return new PeerProbe(config, check);
     }
 
     /** Starts a node without checking folder and port. If the group is null, Ratis opens no log. */
     static RaftNode startUnchecked(RaftNodeConfig config, LockStateMachine stateMachine, @Nullable RaftGroup group)
             throws IOException {
-        stateMachine.configure(config);
+        NodeIdentity identity = NodeIdentity.read(config.nodeId(), config.folder());
+        stateMachine.configure(config, identity);
         RaftProperties properties = RaftSettings.of(config);
         config.members().forEach(it -> config.tls().addMembers(List.of(it.raftAddress(), it.clientAddress())));
         PeerRpc.Settings port = new PeerRpc.Settings(
@@ -136,7 +162,10 @@ public final class RaftNode implements AutoCloseable {
                 config.tls(),
                 new GroupFolderSync(GroupFolder.of(config)),
                 stateMachine::storedIndex,
-                new RaftPortCounts());
+                new RaftPortCounts(),
+                RaftSettings.groupId(config),
+                identity,
+                new WrongPeers(System::nanoTime));
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(config.nodeId()))
                 .setGroup(group)
@@ -146,7 +175,7 @@ public final class RaftNode implements AutoCloseable {
                 // The default FORMAT refuses a folder with data.
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
-        RaftNode node = new RaftNode(config, stateMachine, server, port.counts());
+        RaftNode node = new RaftNode(config, stateMachine, server, port);
         try {
             server.start();
         } catch (BindException e) {

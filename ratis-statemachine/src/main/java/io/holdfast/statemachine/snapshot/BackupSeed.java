@@ -12,11 +12,6 @@ import java.util.Optional;
 
 /** Creates the first checkpoint of a new cluster from the checkpoint in a backup. */
 public final class BackupSeed {
-    /**
-     * Number of log indexes by which the restored state moves up, so that its fencing tokens are greater than all tokens of the old cluster (invariant I2 in {@code docs/architecture.md}). The old cluster would need 2^34 more entries after the backup to reach them, which takes 19 days at 10,000 entries a second. About 8,000 restores are possible before the index reaches 2^47, the limit for tokens.
-     */
-    public static final long INDEXES_AHEAD = 1L << 34;
-
     /** Term of the restored state. It is not 0, because Ratis elects no leader if all voters have a last entry of term 0. */
     public static final long TERM = 1;
 
@@ -29,12 +24,13 @@ public final class BackupSeed {
      * @param root the folder that Ratis will use for the Raft group
      * @param cluster name of the new cluster
      * @param keyspaces the types of the keyspaces that the backup can contain
+     * @param indexesAhead by how many log indexes the state moves up, which raises the fencing tokens
      * @return the new checkpoint
      * @throws DamagedDataException if the files are damaged
      * @throws IOException if a newer version wrote the files, or a file cannot be read or written
      */
-    public static Checkpoint plant(Path files, Path root, String cluster, List<KeyspaceType> keyspaces)
-            throws IOException {
+    public static Checkpoint plant(
+            Path files, Path root, String cluster, List<KeyspaceType> keyspaces, long indexesAhead) throws IOException {
         Checkpoint backup = Checkpoint.open(files);
         backup.verify();
         NativeLibrary.load(root.resolve("native"));
@@ -42,7 +38,7 @@ public final class BackupSeed {
             // Restores the state as a test. Otherwise an error would only appear when the node starts.
             var unused = live.restore(Limits.DEFAULT, keyspaces);
             StoreImage store = live.store();
-            long index = store.appliedIndex() + INDEXES_AHEAD;
+            long index = store.appliedIndex() + indexesAhead;
             live.write(new Changes(store.at(index), List.of(), List.of(), 1, 1, 1));
             Checkpoints checkpoints = Checkpoints.in(root);
             Path draft = checkpoints.draft(TERM, index);

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.holdfast.statemachine.ratis.Replicas.Replica;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.members.LogProgress;
-import io.holdfast.statemachine.ratis.members.PeerProbe;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -62,8 +61,7 @@ class LeaderWatchTest {
 
     @Test
     void followers_report_their_last_log_entry_without_a_leader() throws Exception {
-        try (Replicas replicas = Replicas.of(folder, 3).withLongElectionTimeout("n2", "n3");
-                PeerProbe probe = new PeerProbe(replicas.config("n2"))) {
+        try (Replicas replicas = Replicas.of(folder, 3).withLongElectionTimeout("n2", "n3")) {
             replicas.startAll();
             replicas.commit();
             replicas.commit();
@@ -71,8 +69,10 @@ class LeaderWatchTest {
             replicas.agreement();
             replicas.stop(replicas.get("n1"));
 
-            Map<String, LogProgress> entries =
-                    probe.progress(RaftSettings.group(replicas.config("n2")).getPeers(), PATIENCE);
+            Map<String, LogProgress> entries = replicas.get("n2")
+                    .node()
+                    .newProbe()
+                    .progress(RaftSettings.group(replicas.config("n2")).getPeers(), PATIENCE);
 
             assertThat(entries).containsOnlyKeys("n2", "n3");
             assertThat(entries.values())

@@ -174,7 +174,7 @@ class RaftNodeTroubleTest {
                     .setRaftClientRequest(ClientProtoUtils.toRaftClientRequestProto(write))
                     .build();
 
-            assertThatThrownBy(() -> client.ask(request, PATIENCE))
+            assertThatThrownBy(() -> client.ask(request, PATIENCE, reply -> {}))
                     .isInstanceOf(RefusedException.class)
                     .hasMessageContaining("nodes do not send each other this request");
         }

@@ -41,10 +41,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * What the transport between nodes assumes about Ratis, shown on a real follower whose leader is this test. A test that fails after an upgrade of Ratis names an assumption that no longer holds: check {@code AppendSequence}, {@code ReplicationGate} and {@code PeerAppender} before you change the test.
  */
+@ResourceLock("injections into Ratis")
 class RatisAssumptionsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final String ID = "follower-of-a-test";
@@ -200,7 +202,8 @@ class RatisAssumptionsTest {
                             RaftNettyServerRequestProto.newBuilder()
                                     .setAppendEntriesRequest(request)
                                     .build(),
-                            PATIENCE)
+                            PATIENCE,
+                            reply -> {})
                     .getAppendEntriesReply();
         }
     }
@@ -212,7 +215,8 @@ class RatisAssumptionsTest {
                             RaftNettyServerRequestProto.newBuilder()
                                     .setInstallSnapshotRequest(request)
                                     .build(),
-                            PATIENCE)
+                            PATIENCE,
+                            reply -> {})
                     .getInstallSnapshotReply();
         }
     }

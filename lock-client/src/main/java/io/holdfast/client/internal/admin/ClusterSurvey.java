@@ -187,6 +187,7 @@ public final class ClusterSurvey {
         List<ClusterStatus.Node> nodes = new ArrayList<>();
         Optional<String> leader = Optional.empty();
         String cluster = "";
+        String clusterId = "";
         long term = 0;
         for (Map.Entry<String, Answer> entry : answers.entrySet()) {
             nodes.add(node(entry.getKey(), entry.getValue()));
@@ -197,11 +198,14 @@ public final class ClusterSurvey {
                 if (answer.getLeaderReady() && answer.getTerm() >= term) {
                     leader = Optional.of(answer.getNodeId());
                 }
+                if (clusterId.isEmpty() || leader.equals(Optional.of(answer.getNodeId()))) {
+                    clusterId = answer.getClusterId();
+                }
                 term = Math.max(term, answer.getTerm());
             }
         }
         nodes.sort(Comparator.comparing(ClusterStatus.Node::id));
-        return new ClusterStatus(cluster, leader, term, nodes);
+        return new ClusterStatus(cluster, leader, term, nodes, clusterId);
     }
 
     private ClusterStatus.Node node(String endpoint, Answer answer) {

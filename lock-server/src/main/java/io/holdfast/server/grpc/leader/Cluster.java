@@ -11,6 +11,16 @@ public interface Cluster {
     /** {@return the state of the cluster, as far as this node knows it} */
     View view();
 
+    /** {@return the random id of the cluster; empty while this node does not know it. Once known, it never changes} */
+    default String clusterId() {
+        return "";
+    }
+
+    /** {@return the log index after which the cluster began its log when it was restored; 0 if there is none} */
+    default long restoredIndex() {
+        return 0;
+    }
+
     /**
      * The state of the cluster. It can be out of date: an old leader may not know yet that there is a new one.
      *

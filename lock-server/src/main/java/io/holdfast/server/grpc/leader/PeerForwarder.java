@@ -33,6 +33,8 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,11 +42,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Forwards requests to other nodes and returns their responses. Keeps one connection to each node. Thread safe. */
 public final class PeerForwarder implements AutoCloseable {
     private static final Context.Key<Boolean> IS_FORWARDED = Context.keyWithDefault("holdfast-forwarded", false);
+
+    /** The node for which a request is meant, and the id of the sender's cluster. Older versions send neither. */
+    static final Metadata.Key<String> TO_NODE = Metadata.Key.of("holdfast-to-node", Metadata.ASCII_STRING_MARSHALLER);
+
+    static final Metadata.Key<String> TO_CLUSTER =
+            Metadata.Key.of("holdfast-to-cluster", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final long STATUS_TIMEOUT_MILLIS = 1_000;
     private static final long CLOSE_NANOS = 300_000_000;
@@ -52,7 +61,8 @@ public final class PeerForwarder implements AutoCloseable {
     private final Duration timeout;
     private final EventLoopGroup ioThreads;
     private final DoorSecurity security;
-    private final ClientInterceptor marker;
+    private final String nodeId;
+    private final Supplier<String> clusterId;
 
     // By endpoint: a member with a new address gets a new connection.
     private final Map<String, Peer> peers = new ConcurrentHashMap<>();
@@ -61,23 +71,63 @@ public final class PeerForwarder implements AutoCloseable {
      * Creates a forwarder without connections.
      *
      * @param nodeId this node
+     * @param clusterId the id of its cluster; empty while it is unknown
      * @param timeout how long a forwarded request can take, in addition to its wait time
      */
-    public PeerForwarder(String nodeId, Duration timeout, EventLoopGroup ioThreads, DoorSecurity security) {
+    public PeerForwarder(
+            String nodeId,
+            Supplier<String> clusterId,
+            Duration timeout,
+            EventLoopGroup ioThreads,
+            DoorSecurity security) {
         this.timeout = timeout;
         this.ioThreads = ioThreads;
         this.security = security;
-        Metadata headers = new Metadata();
-        headers.put(AccessControl.FORWARDED_BY, nodeId);
-        this.marker = MetadataUtils.newAttachHeadersInterceptor(headers);
+        this.nodeId = nodeId;
+        this.clusterId = clusterId;
     }
 
-    /** {@return an interceptor for the API server, which recognizes forwarded requests} */
-    public static ServerInterceptor recognizer() {
+    private ClientInterceptor marker(Cluster.Member member) {
+        Metadata headers = new Metadata();
+        headers.put(AccessControl.FORWARDED_BY, nodeId);
+        headers.put(TO_NODE, member.id());
+        headers.put(TO_CLUSTER, clusterId.get());
+        return MetadataUtils.newAttachHeadersInterceptor(headers);
+    }
+
+    /** {@return why a node is not the one that was meant; empty if it is, or if an id is unknown on one side} */
+    private static Optional<String> mismatch(String meantNode, String meantCluster, String node, String cluster) {
+        if (!meantNode.isEmpty() && !meantNode.equals(node)) {
+            return Optional.of("the client address of " + meantNode + " leads to node " + node);
+        }
+        return meantCluster.isEmpty() || cluster.isEmpty() || meantCluster.equals(cluster)
+                ? Optional.empty()
+                : Optional.of("the client address of " + node + " leads to a node of the cluster " + cluster
+                        + " instead of " + meantCluster);
+    }
+
+    /**
+     * Returns an interceptor for the API server, which recognizes forwarded requests. It refuses those that are meant
+     * for another node or cluster.
+     */
+    public ServerInterceptor recognizer() {
         return new ServerInterceptor() {
             @Override
             public <Q, A> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+                Optional<String> wrong = mismatch(
+                        Objects.requireNonNullElse(headers.get(TO_NODE), ""),
+                        Objects.requireNonNullElse(headers.get(TO_CLUSTER), ""),
+                        nodeId,
+                        clusterId.get());
+                if (wrong.isPresent()) {
+                    StatusRuntimeException refusal = StatusMapper.of(
+                            ApiException.because(ErrorReason.NO_LEADER, wrong.get()),
+                            call.getMethodDescriptor().getFullMethodName());
+                    call.close(
+                            refusal.getStatus(), Objects.requireNonNullElseGet(refusal.getTrailers(), Metadata::new));
+                    return new ServerCall.Listener<>() {};
+                }
                 return headers.containsKey(AccessControl.FORWARDED_BY)
                         ? Contexts.interceptCall(Context.current().withValue(IS_FORWARDED, true), call, headers, next)
                         : next.startCall(call, headers);
@@ -104,7 +154,7 @@ public final class PeerForwarder implements AutoCloseable {
             Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {
         Peer peer = peer(member);
         Forwarded<A> forwarded = new Forwarded<>(member);
-        ClientCall<Q, A> call = ClientInterceptors.intercept(peer.channel(), marker)
+        ClientCall<Q, A> call = ClientInterceptors.intercept(peer.channel(), marker(member))
                 .newCall(
                         method,
                         options.withDeadlineAfter(timeLeft.toNanos(), TimeUnit.NANOSECONDS)
@@ -126,7 +176,7 @@ public final class PeerForwarder implements AutoCloseable {
     /**
      * Asks a node for its state.
      *
-     * @return the state; fails if the node does not answer within a second
+     * @return the state; fails if the node does not answer within a second, or another node answers
      */
     public CompletionStage<GetNodeStatusResponse> status(Cluster.Member member) {
         Forwarded<GetNodeStatusResponse> status = new Forwarded<>(member);
@@ -138,7 +188,13 @@ public final class PeerForwarder implements AutoCloseable {
                                 CallOptions.DEFAULT.withDeadlineAfter(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)),
                 GetNodeStatusRequest.getDefaultInstance(),
                 status);
-        return status.response;
+        return status.response.thenApply(answer -> {
+            mismatch(member.id(), clusterId.get(), answer.getNodeId(), answer.getClusterId())
+                    .ifPresent(wrong -> {
+                        throw ApiException.because(ErrorReason.MEMBER_NOT_READY, wrong);
+                    });
+            return answer;
+        });
     }
 
     /**

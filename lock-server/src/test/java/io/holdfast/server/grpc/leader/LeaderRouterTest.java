@@ -69,6 +69,34 @@ class LeaderRouterTest {
     }
 
     @Test
+    void a_request_that_is_forwarded_to_another_cluster_is_not_executed() {
+        TestDoor foreign = door("n3", IMPATIENT);
+        introduceAll();
+        allFollow("n1");
+        leader.cluster.hasId("a".repeat(32));
+        follower.cluster.hasId("a".repeat(32));
+        foreign.cluster.hasId("b".repeat(32));
+
+        assertThat(TestDoor.infoOf(failure(() -> acquire(foreign))).getReason()).isEqualTo("NO_LEADER");
+
+        assertThat(leader.store.commandCount()).isZero();
+        acquire(follower);
+        assertThat(leader.store.commandCount()).isOne();
+    }
+
+    @Test
+    void a_request_that_is_forwarded_to_another_node_than_the_leader_is_not_executed() {
+        TestDoor misled = door("n3", IMPATIENT);
+        Cluster.Member real = leader.cluster.view().leader().orElseThrow();
+        misled.cluster.add(new Cluster.Member("n9", real.endpoint(), real.raftAddress()));
+        misled.cluster.isLedBy("n9");
+
+        assertThat(TestDoor.infoOf(failure(() -> acquire(misled))).getReason()).isEqualTo("NO_LEADER");
+
+        assertThat(leader.store.commandCount()).isZero();
+    }
+
+    @Test
     void a_follower_relays_an_error_with_all_its_details() {
         leader.store.answerNext(new Outcome.LimitReached("waiters of one lock", 7));
 

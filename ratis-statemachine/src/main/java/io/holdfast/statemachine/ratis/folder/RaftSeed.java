@@ -2,6 +2,8 @@ package io.holdfast.statemachine.ratis.folder;
 
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.snapshot.BackupSeed;
 import io.holdfast.statemachine.snapshot.Checkpoint;
 import java.io.IOException;
@@ -17,22 +19,28 @@ public final class RaftSeed {
      *
      * @param config the node, which is one of the first members of the new cluster
      * @param files a folder with the files of the checkpoint
-     * @return log index of the state, after which the log of the new cluster continues
+     * @param indexesAhead by how many log indexes the state moves up; the same on all first members
+     * @param seed what the id of the new cluster is made from; the same on all first members
+     * @return the id of the new cluster, with the log index of the state, after which its log continues
      * @throws IOException if the node has data already, the files are damaged or written by a newer version, or the data folder cannot be written
      */
-    public static long plant(RaftNodeConfig config, Path files) throws IOException {
+    public static ClusterId plant(RaftNodeConfig config, Path files, long indexesAhead, byte[] seed)
+            throws IOException {
         GroupFolder group = GroupFolder.of(config);
         if (!group.isEmpty()) {
             throw new IOException("Data folder " + config.folder() + " is not empty");
         }
         Files.createDirectories(group.root());
-        Checkpoint checkpoint = BackupSeed.plant(files, group.root(), config.cluster(), config.keyspaces());
+        Checkpoint checkpoint =
+                BackupSeed.plant(files, group.root(), config.cluster(), config.keyspaces(), indexesAhead);
+        ClusterId id = ClusterId.ofRestore(checkpoint.index(), seed);
+        NodeIdentity.write(config.folder(), id);
         SavedMembership.MEMBER.write(config.folder());
         // This file is written last. Without it the node does not start, so it never starts with incomplete data. If
         // this folder were empty, Ratis would take the node for a new one and delete the checkpoint.
         Files.createDirectories(group.current());
         Folders.write(group.meta(), new RaftMeta(checkpoint.term(), "").bytes());
         Folders.force(group.root());
-        return checkpoint.index();
+        return id;
     }
 }

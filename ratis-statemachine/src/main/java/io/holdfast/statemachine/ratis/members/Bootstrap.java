@@ -5,8 +5,11 @@ import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.folder.PendingData;
 import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.members.JoinDecision.Step;
 import io.holdfast.statemachine.ratis.members.ProbeResult.HasData;
+import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -50,6 +53,7 @@ public final class Bootstrap implements AutoCloseable {
     private final RaftNodeConfig config;
     private final RaftServer server;
     private final PeerProbe probe;
+    private final NodeIdentity identity;
     private final Consumer<String> stop;
     private final JoinDecision decision;
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -75,6 +79,7 @@ public final class Bootstrap implements AutoCloseable {
      * Prepares the thread.
      *
      * @param server Ratis, which runs without a log
+     * @param identity receives the id of the cluster that this node joins
      * @param membership what this node saved about its membership
      * @param hasUnconfirmedData whether the node has data but does not know whether it is a member
      * @param stop stops this node; receives the reason
@@ -82,12 +87,15 @@ public final class Bootstrap implements AutoCloseable {
     public Bootstrap(
             RaftNodeConfig config,
             RaftServer server,
+            PeerCheck check,
+            NodeIdentity identity,
             SavedMembership membership,
             boolean hasUnconfirmedData,
             Consumer<String> stop) {
         this.config = config;
         this.server = server;
-        this.probe = new PeerProbe(config);
+        this.probe = new PeerProbe(config, check);
+        this.identity = identity;
         this.stop = stop;
         this.decision = new JoinDecision(config, membership);
         this.membership = membership;
@@ -114,7 +122,8 @@ public final class Bootstrap implements AutoCloseable {
             // Before the first question, because other nodes can wait until the log of this node is open.
             StateStore.warmUp(config.folder());
             do {
-                execute(decide(askOthers()));
+                ProbeRound round = askOthers();
+                execute(decide(round), round);
             } while (waiting.isPresent() && !closed.await(pauseMillis(), TimeUnit.MILLISECONDS));
         } catch (IOException | RuntimeException e) {
             if (closed.getCount() > 0) {
@@ -134,6 +143,9 @@ public final class Bootstrap implements AutoCloseable {
 
     private ProbeRound askOthers() {
         ProbeRound round = new ProbeRound(config.nodeId(), probe.ask(others(knownNodes.values())));
+        if (identity.clusterId().isEmpty()) {
+            round = round.withinOneCluster(config.members());
+        }
         // The answers can contain new nodes and new addresses.
         round.informed().forEach(node -> node.members().forEach(it -> knownNodes.put(it.nodeId(), it)));
         return round;
@@ -161,7 +173,7 @@ public final class Bootstrap implements AutoCloseable {
         }
     }
 
-    private void execute(Step step) throws IOException {
+    private void execute(Step step, ProbeRound round) throws IOException {
         switch (step) {
             case Step.Wait it -> await(it);
             case Step.StartCluster it -> startCluster();
@@ -169,7 +181,7 @@ public final class Bootstrap implements AutoCloseable {
                 PendingData.of(config).restore();
                 openLog(RaftSettings.groupWithoutMembers(config));
             }
-            case Step.OpenEmptyLog it -> openEmptyLog();
+            case Step.OpenEmptyLog it -> openEmptyLog(round);
             case Step.AskForRemoval it -> askForRemoval(it.leader());
             case Step.AskForAddition it -> askForAddition(it.leader());
             case Step.Finish it -> finish();
@@ -201,7 +213,8 @@ public final class Bootstrap implements AutoCloseable {
         waiting = Optional.empty();
     }
 
-    private void openEmptyLog() throws IOException {
+    private void openEmptyLog(ProbeRound round) throws IOException {
+        join(round.clusterId());
         save(membership == SavedMembership.REJOINING ? SavedMembership.REJOINING : SavedMembership.WAITING);
         if (hasUnconfirmedData) {
             LOG.info("Node {} did not become a member before it was stopped. Deleting its data", config.nodeId());
@@ -209,6 +222,13 @@ public final class Bootstrap implements AutoCloseable {
             hasUnconfirmedData = false;
         }
         openLog(RaftSettings.groupWithoutMembers(config));
+    }
+
+    /** From now on, this node ignores other clusters. */
+    private void join(Optional<ClusterId> cluster) throws IOException {
+        if (cluster.isPresent()) {
+            identity.learn(cluster.get());
+        }
     }
 
     private void openLog(RaftGroup group) throws IOException {
@@ -230,6 +250,7 @@ public final class Bootstrap implements AutoCloseable {
                 config.nodeId(),
                 config.cluster(),
                 leader.nodeId());
+        join(leader.clusterId());
         save(SavedMembership.REJOINING);
         askForChange(leader, others(leader.members()));
     }
@@ -243,7 +264,7 @@ public final class Bootstrap implements AutoCloseable {
 
     private void askForChange(HasData leader, List<RaftNodeConfig.Member> after) {
         try {
-            probe.change(leader.nodeId(), leader.members(), after, CHANGE_TIMEOUT);
+            probe.change(leader, after, CHANGE_TIMEOUT);
         } catch (IOException e) {
             await(new Step.Wait(
                     "This node waits to be added again: " + leader.nodeId() + " has not changed the members yet",

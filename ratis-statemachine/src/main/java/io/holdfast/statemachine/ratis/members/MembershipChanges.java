@@ -7,6 +7,7 @@ import io.holdfast.statemachine.ratis.folder.StartChecks;
 import io.holdfast.statemachine.ratis.members.MembershipResult.Done;
 import io.holdfast.statemachine.ratis.members.MembershipResult.Reason;
 import io.holdfast.statemachine.ratis.members.MembershipResult.Refused;
+import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,11 +37,13 @@ import org.apache.ratis.server.RaftServer;
 public final class MembershipChanges {
     private final RaftNodeConfig config;
     private final RaftServer server;
+    private final PeerCheck check;
     private final RaftGroupId groupId;
 
-    public MembershipChanges(RaftNodeConfig config, RaftServer server) {
+    public MembershipChanges(RaftNodeConfig config, RaftServer server, PeerCheck check) {
         this.config = config;
         this.server = server;
+        this.check = check;
         this.groupId = RaftSettings.groupId(config);
     }
 
@@ -86,7 +89,7 @@ public final class MembershipChanges {
         if (running.size() + 1 <= (before.size() + 1) / 2) {
             return Optional.of(noMajority(running, before.size() + 1));
         }
-        try (PeerProbe probe = new PeerProbe(config)) {
+        try (PeerProbe probe = new PeerProbe(config, check)) {
             return refuseToAdd(added, probe.ask(added));
         }
     }
@@ -216,7 +219,7 @@ public final class MembershipChanges {
                         .map(follower -> follower.getId().getId().toStringUtf8())
                         .collect(Collectors.toUnmodifiableSet());
         List<String> running = new ArrayList<>(List.of(config.nodeId()));
-        try (PeerProbe probe = new PeerProbe(config)) {
+        try (PeerProbe probe = new PeerProbe(config, check)) {
             probe.ask(members.stream()
                             .filter(member -> recent.contains(member.nodeId()))
                             .toList())

@@ -4,7 +4,9 @@ import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftPeers;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
+import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.ratis.wire.PeerConnection;
+import io.holdfast.statemachine.ratis.wire.PeerHeader;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import java.io.IOException;
 import java.time.Duration;
@@ -12,6 +14,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -48,9 +51,11 @@ public final class PeerProbe implements AutoCloseable {
 
     private final RaftGroupId groupId;
     private final PeerTls tls;
+    private final PeerCheck check;
     private final Map<RaftNodeConfig.Member, PeerConnection> connections = new ConcurrentHashMap<>();
 
-    public PeerProbe(RaftNodeConfig config) {
+    public PeerProbe(RaftNodeConfig config, PeerCheck check) {
+        this.check = check;
         this.groupId = RaftSettings.groupId(config);
         this.tls = config.tls();
     }
@@ -97,10 +102,10 @@ public final class PeerProbe implements AutoCloseable {
 
     private List<RaftGroupId> groups(PeerConnection connection, RaftPeerId node) throws IOException {
         GroupListRequest request = new GroupListRequest(ClientId.randomId(), node, groupId, CallId.getAndIncrement());
-        RaftNettyServerReplyProto reply = connection.ask(
-                RaftNettyServerRequestProto.newBuilder()
-                        .setGroupListRequest(ClientProtoUtils.toGroupListRequestProto(request))
-                        .build(),
+        RaftNettyServerReplyProto reply = send(
+                connection,
+                node,
+                request(OptionalLong.empty()).setGroupListRequest(ClientProtoUtils.toGroupListRequestProto(request)),
                 TIMEOUT);
         return ClientProtoUtils.toGroupListReply(reply.getGroupListReply()).getGroupIds();
     }
@@ -121,7 +126,8 @@ public final class PeerProbe implements AutoCloseable {
 
     private Optional<LogProgress> progressOf(RaftPeer node) {
         try (PeerConnection connection = PeerConnection.open(node.getAddress(), tls, TIMEOUT)) {
-            LogInfoProto log = groupInfo(connection, node.getId()).getLogInfoProto();
+            LogInfoProto log =
+                    groupInfo(connection, node.getId()).getGroupInfoReply().getLogInfo();
             return log.hasLastEntry()
                     ? Optional.of(new LogProgress(
                             TermIndex.valueOf(log.getLastEntry()),
@@ -133,18 +139,29 @@ public final class PeerProbe implements AutoCloseable {
         }
     }
 
-    private GroupInfoReply groupInfo(PeerConnection connection, RaftPeerId node) throws IOException {
+    private RaftNettyServerReplyProto groupInfo(PeerConnection connection, RaftPeerId node) throws IOException {
         GroupInfoRequest request = new GroupInfoRequest(ClientId.randomId(), node, groupId, CallId.getAndIncrement());
-        RaftNettyServerReplyProto reply = connection.ask(
-                RaftNettyServerRequestProto.newBuilder()
-                        .setGroupInfoRequest(ClientProtoUtils.toGroupInfoRequestProto(request))
-                        .build(),
+        return send(
+                connection,
+                node,
+                request(OptionalLong.empty()).setGroupInfoRequest(ClientProtoUtils.toGroupInfoRequestProto(request)),
                 TIMEOUT);
-        return ClientProtoUtils.toGroupInfoReply(reply.getGroupInfoReply());
+    }
+
+    private RaftNettyServerRequestProto.Builder request(OptionalLong membersIndex) {
+        return RaftNettyServerRequestProto.newBuilder().setUnknownFields(check.header(membersIndex));
+    }
+
+    private RaftNettyServerReplyProto send(
+            PeerConnection connection, RaftPeerId node, RaftNettyServerRequestProto.Builder request, Duration timeout)
+            throws IOException {
+        return connection.ask(request.build(), timeout, reply -> check.checkReply(node.toString(), reply));
     }
 
     private ProbeResult state(PeerConnection connection, RaftPeerId node) throws IOException {
-        GroupInfoReply info = groupInfo(connection, node);
+        RaftNettyServerReplyProto reply = groupInfo(connection, node);
+        Optional<PeerHeader> header = PeerHeader.of(reply);
+        GroupInfoReply info = ClientProtoUtils.toGroupInfoReply(reply.getGroupInfoReply());
         RaftConfigurationProto members = info.getConf().orElseGet(RaftConfigurationProto::getDefaultInstance);
         LogInfoProto log = info.getLogInfoProto();
         return new ProbeResult.HasData(
@@ -152,7 +169,9 @@ public final class PeerProbe implements AutoCloseable {
                 members(members.getPeersList()),
                 members(members.getOldPeersList()),
                 log.hasLastEntry() || log.hasLastSnapshot(),
-                info.getRoleInfoProto().getRole() == RaftPeerRole.LEADER);
+                info.getRoleInfoProto().getRole() == RaftPeerRole.LEADER,
+                header.flatMap(PeerHeader::clusterId),
+                header.map(PeerHeader::membersIndex).orElse(OptionalLong.empty()));
     }
 
     private static List<RaftNodeConfig.Member> members(List<RaftPeerProto> peers) {
@@ -168,29 +187,29 @@ public final class PeerProbe implements AutoCloseable {
     }
 
     /**
-     * Asks a leader to change the members. The leader only checks that it is the leader, and that it has the expected members.
+     * Asks a leader to change the members. It refuses if its members have changed since its answer.
      *
-     * @param leaderId id of the leader, which is one of {@code before}
-     * @param before the expected current members
+     * @param answer what the leader answered to a probe
      * @param after the new members
      * @param timeout the longest time to wait for the result
      * @throws IOException if the leader refuses, or the result is unknown
      */
-    void change(
-            String leaderId, List<RaftNodeConfig.Member> before, List<RaftNodeConfig.Member> after, Duration timeout)
-            throws IOException {
+    void change(ProbeResult.HasData answer, List<RaftNodeConfig.Member> after, Duration timeout) throws IOException {
+        String leaderId = answer.nodeId();
+        List<RaftNodeConfig.Member> before = answer.members();
         RaftNodeConfig.Member leader = before.stream()
                 .filter(member -> member.nodeId().equals(leaderId))
                 .findFirst()
                 .orElseThrow();
         SetConfigurationRequest request = RaftPeers.change(RaftPeerId.valueOf(leaderId), groupId, before, after);
         try (PeerConnection connection = PeerConnection.open(leader.raftAddress(), tls, TIMEOUT)) {
-            RaftNettyServerReplyProto answer = connection.ask(
-                    RaftNettyServerRequestProto.newBuilder()
-                            .setSetConfigurationRequest(ClientProtoUtils.toSetConfigurationRequestProto(request))
-                            .build(),
+            RaftNettyServerReplyProto result = send(
+                    connection,
+                    request.getServerId(),
+                    request(answer.membersIndex())
+                            .setSetConfigurationRequest(ClientProtoUtils.toSetConfigurationRequestProto(request)),
                     timeout);
-            RaftClientReply reply = ClientProtoUtils.toRaftClientReply(answer.getRaftClientReply());
+            RaftClientReply reply = ClientProtoUtils.toRaftClientReply(result.getRaftClientReply());
             if (!reply.isSuccess()) {
                 throw new IOException(StartChecks.reason(reply.getException()), reply.getException());
             }

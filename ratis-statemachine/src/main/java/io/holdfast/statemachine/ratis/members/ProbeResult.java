@@ -1,7 +1,10 @@
 package io.holdfast.statemachine.ratis.members;
 
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /** What another node answered when this node asked for its state in the cluster. The state can have changed since then. */
@@ -24,13 +27,17 @@ sealed interface ProbeResult {
      * @param formerMembers the previous members while the members are being changed; otherwise empty
      * @param hasLog whether the node has a log entry or a snapshot
      * @param isLeader whether the node considers itself the leader
+     * @param clusterId the id of its cluster, if it knows one
+     * @param membersIndex log index of its list of members; empty if its version does not report it
      */
     record HasData(
             String nodeId,
             List<RaftNodeConfig.Member> members,
             List<RaftNodeConfig.Member> formerMembers,
             boolean hasLog,
-            boolean isLeader)
+            boolean isLeader,
+            Optional<ClusterId> clusterId,
+            OptionalLong membersIndex)
             implements ProbeResult {
         /** Copies the lists. */
         public HasData {

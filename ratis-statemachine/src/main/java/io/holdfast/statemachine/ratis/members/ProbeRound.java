@@ -1,12 +1,15 @@
 package io.holdfast.statemachine.ratis.members;
 
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.members.ProbeResult.HasData;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +30,47 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
                 .filter(HasData.class::isInstance)
                 .map(HasData.class::cast)
                 .filter(node -> !node.members().isEmpty());
+    }
+
+    /** {@return the id of the cluster, if a node that knows the members has one} */
+    Optional<ClusterId> clusterId() {
+        return informed().flatMap(node -> node.clusterId().stream()).findFirst();
+    }
+
+    /**
+     * Chooses the cluster of a node that has no cluster id: the one to which most of the answering nodes belong.
+     *
+     * @param configured the members in the configuration of this node
+     * @return the same round, in which the nodes of other clusters have not answered. After a tie, none has
+     */
+    ProbeRound withinOneCluster(List<RaftNodeConfig.Member> configured) {
+        Set<String> addresses =
+                configured.stream().map(RaftNodeConfig.Member::raftAddress).collect(Collectors.toSet());
+        Map<ClusterId, Long> nodes = informed()
+                .filter(node -> node.members().stream().anyMatch(it -> addresses.contains(it.raftAddress())))
+                .flatMap(node -> node.clusterId().stream())
+                .collect(Collectors.groupingBy(id -> id, Collectors.counting()));
+        long most = nodes.values().stream().max(Long::compare).orElse(0L);
+        List<ClusterId> largest = nodes.keySet().stream()
+                .filter(id -> nodes.getOrDefault(id, 0L) == most)
+                .toList();
+        boolean isRestored = largest.stream().anyMatch(ClusterId::isRestored);
+        Map<String, ProbeResult> kept = new TreeMap<>(results);
+        informed().forEach(node -> {
+            if (node.clusterId().map(id -> !largest.equals(List.of(id))).orElse(isRestored)) {
+                kept.put(node.nodeId(), new ProbeResult.NoAnswer(whyIgnored(node, nodes.keySet())));
+            }
+        });
+        return new ProbeRound(self, kept);
+    }
+
+    private static String whyIgnored(HasData node, Set<ClusterId> candidates) {
+        return node.clusterId()
+                .map(id -> "it belongs to the cluster " + id.value()
+                        + (candidates.contains(id)
+                                ? ", and other nodes to another one"
+                                : ", whose members have other Raft addresses than those in the configuration"))
+                .orElse("it has data from before the restore");
     }
 
     /** {@return a node that considers itself the leader} */

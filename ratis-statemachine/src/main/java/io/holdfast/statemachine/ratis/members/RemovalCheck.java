@@ -5,6 +5,7 @@ import io.holdfast.statemachine.ratis.config.RaftPeers;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
+import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -30,6 +31,7 @@ public final class RemovalCheck {
 
     private final RaftNodeConfig config;
     private final RaftServer server;
+    private final PeerCheck check;
     private final RaftGroupId groupId;
     private final Consumer<String> stop;
 
@@ -42,9 +44,10 @@ public final class RemovalCheck {
      *
      * @param stop stops this node; receives the reason
      */
-    public RemovalCheck(RaftNodeConfig config, RaftServer server, Consumer<String> stop) {
+    public RemovalCheck(RaftNodeConfig config, RaftServer server, PeerCheck check, Consumer<String> stop) {
         this.config = config;
         this.server = server;
+        this.check = check;
         this.groupId = RaftSettings.groupId(config);
         this.stop = stop;
     }
@@ -93,7 +96,7 @@ public final class RemovalCheck {
     }
 
     private boolean saveIfRemoved() {
-        try (PeerProbe probe = new PeerProbe(config)) {
+        try (PeerProbe probe = new PeerProbe(config, check)) {
             boolean isRemoved = new ProbeRound(config.nodeId(), probe.ask(others())).isCertainlyNoMember();
             if (isRemoved) {
                 SavedMembership.REMOVED.write(config.folder());

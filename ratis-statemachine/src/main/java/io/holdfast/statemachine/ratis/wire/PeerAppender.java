@@ -266,6 +266,9 @@ final class PeerAppender extends LogAppenderBase {
         try {
             for (InstallSnapshotRequestProto request :
                     newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot)) {
+                if (!isRunning()) {
+                    return; // Ratis puts the present term into each piece, also if this node no longer leads in it
+                }
                 InstallSnapshotReplyProto reply = sendPiece(request);
                 AppendSequence.PieceReply meaning;
                 switch (reply.getResult()) {
@@ -306,6 +309,9 @@ final class PeerAppender extends LogAppenderBase {
                 }
                 LOG.debug("{} did not answer a piece of a snapshot", getFollowerId(), e);
                 Thread.sleep(LONG_PAUSE);
+                if (!isRunning()) {
+                    throw e; // followers of older versions take the members from a piece of a former leader
+                }
             }
         }
     }

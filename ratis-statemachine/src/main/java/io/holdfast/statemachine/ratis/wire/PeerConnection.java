@@ -120,14 +120,17 @@ public final class PeerConnection implements Closeable {
      *
      * @param request the request
      * @param timeout the longest time to wait for the reply
+     * @param sender checks who has sent the reply
      * @return the reply
      * @throws RefusedException if the node refuses the request
      * @throws IOException if there is no reply. The node can have executed the request
      */
-    public RaftNettyServerReplyProto ask(RaftNettyServerRequestProto request, Duration timeout) throws IOException {
+    public RaftNettyServerReplyProto ask(RaftNettyServerRequestProto request, Duration timeout, ReplyCheck sender)
+            throws IOException {
         channel.socket().setSoTimeout(millis(timeout));
         Frames.write(out, request);
         RaftNettyServerReplyProto reply = RaftNettyServerReplyProto.parseFrom(Frames.read(in, Frames.LONGEST));
+        sender.check(reply);
         if (reply.hasExceptionReply()) {
             throw new RefusedException(reply.getExceptionReply().getException().toStringUtf8());
         }

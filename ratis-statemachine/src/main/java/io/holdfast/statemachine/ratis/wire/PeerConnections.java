@@ -49,15 +49,17 @@ final class PeerConnections implements Closeable {
      * @param member a member whose address is {@linkplain #setAddresses known}
      * @param request a request that may arrive twice
      * @param timeout the longest time to wait for the reply
+     * @param sender checks who has sent the reply. After a wrong one the address is resolved again
      * @return the reply
      * @throws IOException if there is no reply, or the member refuses the request
      */
-    RaftNettyServerReplyProto ask(RaftPeerId member, RaftNettyServerRequestProto request, Duration timeout)
+    RaftNettyServerReplyProto ask(
+            RaftPeerId member, RaftNettyServerRequestProto request, Duration timeout, ReplyCheck sender)
             throws IOException {
         PeerConnection kept = idle(member).pollFirst();
         if (kept != null) {
             try {
-                return ask(member, kept, request, timeout);
+                return ask(member, kept, request, timeout, sender);
             } catch (RefusedException e) {
                 throw e;
             } catch (SocketTimeoutException e) {
@@ -68,14 +70,18 @@ final class PeerConnections implements Closeable {
                 closeIdle(member);
             }
         }
-        return ask(member, open(member), request, timeout);
+        return ask(member, open(member), request, timeout, sender);
     }
 
     private RaftNettyServerReplyProto ask(
-            RaftPeerId member, PeerConnection connection, RaftNettyServerRequestProto request, Duration timeout)
+            RaftPeerId member,
+            PeerConnection connection,
+            RaftNettyServerRequestProto request,
+            Duration timeout,
+            ReplyCheck sender)
             throws IOException {
         try {
-            RaftNettyServerReplyProto reply = connection.ask(request, timeout);
+            RaftNettyServerReplyProto reply = connection.ask(request, timeout, sender);
             idle(member).addFirst(connection);
             return reply;
         } catch (RefusedException e) {

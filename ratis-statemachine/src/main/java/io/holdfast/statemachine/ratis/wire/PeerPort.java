@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -32,6 +33,7 @@ final class PeerPort implements RaftServerRpc {
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(10);
 
     private final PeerRpc.Settings settings;
+    private final PeerCheck check;
     private final RaftPortListener listener;
     private final PeerConnections connections;
     private final Duration timeout;
@@ -41,8 +43,9 @@ final class PeerPort implements RaftServerRpc {
 
     PeerPort(RaftServer server, PeerRpc.Settings settings) {
         this.settings = settings;
+        this.check = new PeerCheck(server, settings.groupId(), settings.identity(), settings.refusals());
         this.listener = new RaftPortListener(
-                new RaftRequestHandler(server, settings.folders(), settings.log())::answer,
+                new RaftRequestHandler(server, settings, check)::answer,
                 settings.clientAddress(),
                 settings.tls(),
                 settings.counts());
@@ -119,7 +122,9 @@ final class PeerPort implements RaftServerRpc {
 
     private RaftNettyServerReplyProto ask(
             RaftRpcRequestProto head, RaftNettyServerRequestProto.Builder request, Duration limit) throws IOException {
-        return connections.ask(RaftPeerId.valueOf(head.getReplyId()), request.build(), limit);
+        RaftPeerId member = RaftPeerId.valueOf(head.getReplyId());
+        request.setUnknownFields(check.header(OptionalLong.empty()));
+        return connections.ask(member, request.build(), limit, reply -> check.checkReply(member.toString(), reply));
     }
 
     @Override

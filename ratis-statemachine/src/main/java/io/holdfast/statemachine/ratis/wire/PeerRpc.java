@@ -1,10 +1,12 @@
 package io.holdfast.statemachine.ratis.wire;
 
+import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -27,6 +29,9 @@ public final class PeerRpc implements RpcType {
      * @param folders syncs the files of this node before other nodes rely on them
      * @param log tells which entries this node can confirm
      * @param counts counts the connections that are closed because of a limit
+     * @param groupId the Raft group, which stands for the name of the cluster
+     * @param identity has the id of the cluster
+     * @param refusals records messages that belong to another node or cluster
      */
     public record Settings(
             InetSocketAddress bind,
@@ -34,7 +39,10 @@ public final class PeerRpc implements RpcType {
             PeerTls tls,
             FolderSync folders,
             StoredLog log,
-            RaftPortCounts counts) {}
+            RaftPortCounts counts,
+            RaftGroupId groupId,
+            NodeIdentity identity,
+            WrongPeers refusals) {}
 
     /** Only for Ratis. Other classes use {@link #choose}. */
     public PeerRpc() {}

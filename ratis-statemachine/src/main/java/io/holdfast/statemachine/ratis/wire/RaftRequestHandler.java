@@ -1,44 +1,77 @@
 package io.holdfast.statemachine.ratis.wire;
 
 import java.io.IOException;
+import java.util.OptionalLong;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyExceptionReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
+import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes requests of other nodes to Ratis and returns its replies. Thread safe. */
+/**
+ * Passes requests of other nodes to Ratis and returns its replies. Thread safe.
+ *
+ * <p>These are all requests that reach Ratis. It never checks their recipient or the id of their cluster, so
+ * {@link PeerCheck} does that first. The list says what Ratis 3.3.0 does with a request that arrives late.
+ *
+ * <ul>
+ *   <li>{@code AppendEntries}: it checks the term before any change, but stores the entries after it has released its
+ *       lock. It forgets all lists of members from the first entry on. See {@link ReplicationGate}.
+ *   <li>{@code InstallSnapshot}: it replaces the members in memory and on the disk whatever the term. See
+ *       {@link ReplicationGate}.
+ *   <li>{@code RequestVote}: it checks the term and that the candidate is a member, under its lock and before any
+ *       change. A pre-vote changes neither term nor vote.
+ *   <li>{@code StartLeaderElection}: it checks term and leader under its lock. A late copy within the same term causes
+ *       an election, which is safe.
+ *   <li>{@code SetConfiguration}: it has no term. Ratis compares the ids of the members, which can be equal again
+ *       later, so this class also compares the log index of their list.
+ *   <li>{@code GroupList} and {@code GroupInfo}, the probes: they change nothing.
+ * </ul>
+ */
 final class RaftRequestHandler {
     private static final Logger LOG = LoggerFactory.getLogger(RaftRequestHandler.class);
 
     private final RaftServer server;
     private final FolderSync folders;
+    private final PeerCheck check;
+    private final LocalLog local;
     private final ReplicationGate replication;
 
-    RaftRequestHandler(RaftServer server, FolderSync folders, StoredLog log) {
+    RaftRequestHandler(RaftServer server, PeerRpc.Settings settings, PeerCheck check) {
         this.server = server;
-        this.folders = folders;
-        this.replication = new ReplicationGate(server, folders, log);
+        this.folders = settings.folders();
+        this.check = check;
+        this.local = LocalLog.of(server, settings.groupId());
+        this.replication = new ReplicationGate(server, local, folders, settings.log());
     }
 
     /** {@return the reply, or a refusal if Ratis fails. Everything that the reply confirms is on the disk} */
     RaftNettyServerReplyProto answer(RaftNettyServerRequestProto request) {
-        RaftNettyServerReplyProto.Builder reply = RaftNettyServerReplyProto.newBuilder();
+        RaftNettyServerReplyProto.Builder reply;
+        OptionalLong membersIndex = OptionalLong.empty();
         try {
-            return answer(request, reply).build();
+            check.checkRequest(request, head(request));
+            if (request.hasGroupInfoRequest()) {
+                // Read first: with a newer index than the members in the reply, an outdated change would be accepted.
+                membersIndex = OptionalLong.of(local.membersIndex());
+            }
+            reply = execute(request);
         } catch (IOException | RuntimeException e) {
             LOG.debug("Refused: {}", request.getRaftNettyServerRequestCase(), e);
-            return refusal(String.valueOf(e.getMessage()));
+            reply = refusal(String.valueOf(e.getMessage())).toBuilder();
         }
+        return reply.setUnknownFields(check.header(membersIndex)).build();
     }
 
     /** {@return a reply that says why a request was not executed} */
@@ -49,8 +82,26 @@ final class RaftRequestHandler {
                 .build();
     }
 
-    private RaftNettyServerReplyProto.Builder answer(
-            RaftNettyServerRequestProto request, RaftNettyServerReplyProto.Builder reply) throws IOException {
+    private static RaftRpcRequestProto head(RaftNettyServerRequestProto request) throws IOException {
+        return switch (request.getRaftNettyServerRequestCase()) {
+            case APPENDENTRIESREQUEST -> request.getAppendEntriesRequest().getServerRequest();
+            case REQUESTVOTEREQUEST -> request.getRequestVoteRequest().getServerRequest();
+            case INSTALLSNAPSHOTREQUEST -> request.getInstallSnapshotRequest().getServerRequest();
+            case STARTLEADERELECTIONREQUEST ->
+                request.getStartLeaderElectionRequest().getServerRequest();
+            case GROUPLISTREQUEST -> request.getGroupListRequest().getRpcRequest();
+            case GROUPINFOREQUEST -> request.getGroupInfoRequest().getRpcRequest();
+            case SETCONFIGURATIONREQUEST -> request.getSetConfigurationRequest().getRpcRequest();
+            default -> {
+                // Such a write could contain bytes that are not a log entry, and would stop all nodes.
+                LOG.warn("Refused a {} at the Raft port", request.getRaftNettyServerRequestCase());
+                throw new IOException("nodes do not send each other this request");
+            }
+        };
+    }
+
+    private RaftNettyServerReplyProto.Builder execute(RaftNettyServerRequestProto request) throws IOException {
+        RaftNettyServerReplyProto.Builder reply = RaftNettyServerReplyProto.newBuilder();
         return switch (request.getRaftNettyServerRequestCase()) {
             case APPENDENTRIESREQUEST -> reply.setAppendEntriesReply(append(request.getAppendEntriesRequest()));
             case REQUESTVOTEREQUEST -> reply.setRequestVoteReply(vote(request.getRequestVoteRequest()));
@@ -64,14 +115,22 @@ final class RaftRequestHandler {
                 reply.setGroupInfoReply(ClientProtoUtils.toGroupInfoReplyProto(
                         server.getGroupInfo(ClientProtoUtils.toGroupInfoRequest(request.getGroupInfoRequest()))));
             case SETCONFIGURATIONREQUEST ->
-                reply.setRaftClientReply(ClientProtoUtils.toRaftClientReplyProto(server.setConfiguration(
-                        ClientProtoUtils.toSetConfigurationRequest(request.getSetConfigurationRequest()))));
-            default -> {
-                // Such a write could contain bytes that are not a log entry, and would stop all nodes.
-                LOG.warn("Refused a {} at the Raft port", request.getRaftNettyServerRequestCase());
-                throw new IOException("nodes do not send each other this request");
-            }
+                reply.setRaftClientReply(ClientProtoUtils.toRaftClientReplyProto(changeMembers(request)));
+            default -> throw new IllegalStateException("head() has refused this request");
         };
+    }
+
+    private RaftClientReply changeMembers(RaftNettyServerRequestProto request) throws IOException {
+        OptionalLong expected =
+                PeerHeader.of(request).map(PeerHeader::membersIndex).orElse(OptionalLong.empty());
+        long index = local.membersIndex();
+        if (expected.orElse(index) != index) {
+            throw new IOException("the change is meant for the members of log entry " + expected.getAsLong()
+                    + ", but the present ones are those of entry " + index);
+        }
+        // Not under the lock of Ratis, because it executes the request on another thread.
+        return server.setConfiguration(
+                ClientProtoUtils.toSetConfigurationRequest(request.getSetConfigurationRequest()));
     }
 
     private AppendEntriesReplyProto append(AppendEntriesRequestProto request) throws IOException {

@@ -5,13 +5,21 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Passes a leader's entries and snapshots to Ratis, one request at a time. Thread safe.
@@ -22,13 +30,23 @@ import org.jspecify.annotations.Nullable;
  *   <li>Ratis fails if two threads append entries at the same time.
  *   <li>Ratis 3.3.0 confirms entries at once if it has them in memory ({@code SegmentedRaftLog.appendImpl}), even if they are still being written, or could not be written. They can be from an earlier request, or from the time when this node was the leader. Therefore this class checks that they are on the disk.
  *   <li>If Ratis receives a piece of a snapshot that is not the next one, it refuses it, but also assumes from then on that a snapshot is being received, and never becomes a candidate again ({@code SnapshotInstallationHandler}, {@code FollowerState.outstandingOp}). Therefore this class answers repeated pieces itself and refuses pieces out of order.
+ *   <li>Ratis stores entries after it has released the lock under which it checked their term. In between, this node
+ *       can vote for a candidate that lacks them. Therefore this class confirms them only if the term is still the
+ *       same.
+ *   <li>Ratis forgets all lists of members from the first entry of a request on, even if the request is a late copy
+ *       and the log keeps them. Therefore this class does not pass such entries on.
+ *   <li>Ratis takes the members from every piece of a snapshot, even if it refuses the piece because of its term.
+ *       Therefore this class checks the term itself, and removes members that are older than those of this node.
  * </ul>
  */
 final class ReplicationGate {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicationGate.class);
+
     /** This is shorter than the timeout of a leader, so that threads do not accumulate while a disk stalls. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(2);
 
     private final RaftServerProtocol ratis;
+    private final LocalLog local;
     private final FolderSync folders;
     private final StoredLog log;
 
@@ -41,8 +59,10 @@ final class ReplicationGate {
     // The log index of the last installed snapshot, and the last entry that was on the disk at that time.
     private long installedIndex = -1;
     private long storedAtInstallation = -1;
+    private boolean isSnapshotForced = true;
 
-    ReplicationGate(RaftServerProtocol ratis, FolderSync folders, StoredLog log) {
+    ReplicationGate(RaftServerProtocol ratis, LocalLog local, FolderSync folders, StoredLog log) {
+        this.local = local;
         this.ratis = ratis;
         this.folders = folders;
         this.log = log;
@@ -61,16 +81,45 @@ final class ReplicationGate {
         }
         enter();
         try {
-            AppendEntriesReplyProto reply = ratis.appendEntries(request);
-            if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS
-                    && storedIndex() < reply.getMatchIndex()) {
+            AppendEntriesReplyProto reply = store(request);
+            boolean isStored = reply.getResult() == AppendResult.SUCCESS;
+            if (isStored && storedIndex() < reply.getMatchIndex()) {
                 throw new BusyException();
             }
             folders.forceLog();
-            return reply;
+            long term = local.withFixedTerm(local::term);
+            return isStored && term > request.getLeaderTerm() ? notLeader(reply, term) : reply;
         } finally {
             busy.unlock();
         }
+    }
+
+    private AppendEntriesReplyProto store(AppendEntriesRequestProto request) throws IOException {
+        LogEntryProto last = request.getEntries(request.getEntriesCount() - 1);
+        if (local.membersIndex() <= last.getIndex() || local.termAt(last.getIndex()) != last.getTerm()) {
+            return ratis.appendEntries(request);
+        }
+        // The log has all these entries, and later members. A heartbeat has the same effect but keeps the members.
+        AppendEntriesReplyProto reply = ratis.appendEntries(request.toBuilder()
+                .clearEntries()
+                .setPreviousLog(TermIndex.valueOf(last).toProto())
+                .build());
+        return reply.getResult() == AppendResult.SUCCESS
+                ? reply.toBuilder()
+                        .setIsHearbeat(false)
+                        .setMatchIndex(last.getIndex())
+                        .setNextIndex(last.getIndex() + 1)
+                        .build()
+                : reply;
+    }
+
+    private static AppendEntriesReplyProto notLeader(AppendEntriesReplyProto reply, long term) {
+        return reply.toBuilder()
+                .setServerReply(reply.getServerReply().toBuilder().setSuccess(false))
+                .setResult(AppendResult.NOT_LEADER)
+                .setTerm(term)
+                .setMatchIndex(RaftLog.INVALID_LOG_INDEX)
+                .build();
     }
 
     /** When Ratis installs a snapshot, it keeps later entries, but forgets that they are on the disk. It does not write them again. */
@@ -89,32 +138,87 @@ final class ReplicationGate {
     InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {
         enter();
         try {
-            SnapshotChunkProto piece = request.getSnapshotChunk();
-            boolean isSameTransfer = transfer.equals(piece.getRequestId());
-            if (isSameTransfer && piece.getRequestIndex() == lastPiece && lastReply != null) {
-                return lastReply;
-            }
-            if (piece.getRequestIndex() != 0 && !(isSameTransfer && piece.getRequestIndex() == lastPiece + 1)) {
-                throw new IOException("piece " + piece.getRequestIndex()
-                        + " of the snapshot is not the next one that this node expects");
-            }
-            forgetTransfer(); // until Ratis has stored it
-            long stored = storedIndex();
-            InstallSnapshotReplyProto reply = ratis.installSnapshot(request);
-            if (piece.getDone()) {
-                if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
-                    installedIndex = piece.getTermIndex().getIndex();
-                    storedAtInstallation = stored;
-                }
+            InstallSnapshotReplyProto reply = local.withFixedTerm(() -> installInThisTerm(request));
+            if (request.getSnapshotChunk().getDone() && !isSnapshotForced) {
                 folders.forceSnapshot();
+                isSnapshotForced = true;
             }
-            transfer = piece.getRequestId();
-            lastPiece = piece.getRequestIndex();
-            lastReply = reply;
             return reply;
         } finally {
             busy.unlock();
         }
+    }
+
+    private InstallSnapshotReplyProto installInThisTerm(InstallSnapshotRequestProto request) throws IOException {
+        long term = local.term();
+        if (request.getLeaderTerm() < term) {
+            return refuseOldTerm(request, term);
+        }
+        if (local.isLeader()) {
+            // To step down, Ratis would wait for threads that need the lock. A heartbeat of the sender will do it.
+            throw new BusyException();
+        }
+        SnapshotChunkProto piece = request.getSnapshotChunk();
+        boolean isSameTransfer = transfer.equals(piece.getRequestId());
+        if (isSameTransfer && piece.getRequestIndex() == lastPiece && lastReply != null) {
+            return lastReply;
+        }
+        if (piece.getRequestIndex() != 0 && !(isSameTransfer && piece.getRequestIndex() == lastPiece + 1)) {
+            throw new IOException(
+                    "piece " + piece.getRequestIndex() + " of the snapshot is not the next one that this node expects");
+        }
+        forgetTransfer(); // until Ratis has stored it
+        long stored = storedIndex();
+        InstallSnapshotReplyProto reply = ratis.installSnapshot(withUsableMembers(request));
+        if (piece.getDone() && reply.getResult() == InstallSnapshotResult.SUCCESS) {
+            installedIndex = piece.getTermIndex().getIndex();
+            storedAtInstallation = stored;
+            isSnapshotForced = false;
+        }
+        transfer = piece.getRequestId();
+        lastPiece = piece.getRequestIndex();
+        lastReply = reply;
+        return reply;
+    }
+
+    /** A piece contains the leader's newest members at the time of sending, not those at the index of the snapshot. */
+    private InstallSnapshotRequestProto withUsableMembers(InstallSnapshotRequestProto request) throws IOException {
+        if (!request.hasLastRaftConfigurationLogEntryProto()) {
+            return request;
+        }
+        LogEntryProto members = request.getLastRaftConfigurationLogEntryProto();
+        long snapshotIndex = request.getSnapshotChunk().getTermIndex().getIndex();
+        long own = local.membersIndex();
+        if (local.commitIndex() >= snapshotIndex
+                || (own > members.getIndex() && local.termAt(own) == request.getLeaderTerm())) {
+            return request.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
+        }
+        if (members.getIndex() > snapshotIndex && !local.hasMembersAt(snapshotIndex)) {
+            // With their own index, Ratis would drop them when the entries after the snapshot arrive, and return to
+            // the members from before the snapshot.
+            return request.toBuilder()
+                    .setLastRaftConfigurationLogEntryProto(members.toBuilder().setIndex(snapshotIndex))
+                    .build();
+        }
+        return request;
+    }
+
+    private static InstallSnapshotReplyProto refuseOldTerm(InstallSnapshotRequestProto request, long term) {
+        RaftRpcRequestProto head = request.getServerRequest();
+        LOG.info(
+                "Refused a piece of a snapshot that {} sent in term {}, because the term is {} now",
+                head.getRequestorId().toStringUtf8(),
+                request.getLeaderTerm(),
+                term);
+        return InstallSnapshotReplyProto.newBuilder()
+                .setServerReply(RaftRpcReplyProto.newBuilder()
+                        .setRequestorId(head.getRequestorId())
+                        .setReplyId(head.getReplyId())
+                        .setRaftGroupId(head.getRaftGroupId()))
+                .setTerm(term)
+                .setRequestIndex(request.getSnapshotChunk().getRequestIndex())
+                .setResult(InstallSnapshotResult.NOT_LEADER)
+                .build();
     }
 
     private void forgetTransfer() {

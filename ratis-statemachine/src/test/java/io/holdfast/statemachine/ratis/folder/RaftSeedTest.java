@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.Replicas;
-import io.holdfast.statemachine.snapshot.BackupSeed;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Restores the state of one cluster in another. */
 @Tag("faults")
 class RaftSeedTest {
+    private static final long AHEAD = 1L << 44;
+    private static final byte[] SEED = {1};
+
     @TempDir
     Path folder;
 
@@ -58,7 +60,7 @@ class RaftSeedTest {
     @Test
     void a_restored_cluster_has_the_same_state_and_greater_tokens() throws Exception {
         for (String id : new String[] {"n1", "n2", "n3"}) {
-            RaftSeed.plant(restored.config(id), copy);
+            RaftSeed.plant(restored.config(id), copy, AHEAD, SEED);
         }
         restored.startAll();
 
@@ -69,7 +71,7 @@ class RaftSeedTest {
         restored.commit(acquire("later", "owner"));
         long afterBackup = lost.leader().tokenOf("later").orElseThrow().value();
         long afterRestore = restored.leader().tokenOf("later").orElseThrow().value();
-        assertThat(afterRestore - afterBackup).isGreaterThan((BackupSeed.INDEXES_AHEAD - 100) * 65_536);
+        assertThat(afterRestore - afterBackup).isGreaterThan((AHEAD - 100) * 65_536);
         // The restored cluster takes snapshots and starts from them like any other.
         restored.agreement();
         String state = restored.agreement();
@@ -86,7 +88,8 @@ class RaftSeedTest {
     void a_node_with_data_is_not_overwritten() {
         lost.stopAll();
 
-        assertThatThrownBy(() -> RaftSeed.plant(lost.config("n1"), copy)).hasMessageContaining("is not empty");
+        assertThatThrownBy(() -> RaftSeed.plant(lost.config("n1"), copy, AHEAD, SEED))
+                .hasMessageContaining("is not empty");
     }
 
     @Test
@@ -101,7 +104,7 @@ class RaftSeedTest {
         bytes[bytes.length / 2] ^= 1;
         Files.write(table, bytes);
 
-        assertThatThrownBy(() -> RaftSeed.plant(restored.config("n1"), copy))
+        assertThatThrownBy(() -> RaftSeed.plant(restored.config("n1"), copy, AHEAD, SEED))
                 .isInstanceOf(DamagedDataException.class)
                 .hasMessageContaining(table.toString());
         assertThat(GroupFolder.of(restored.config("n1")).isEmpty()).isTrue();

@@ -12,6 +12,8 @@ import io.holdfast.statemachine.ratis.members.ProbeResult.NoData;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -45,7 +47,9 @@ class JoinDecisionTest {
 
     @Test
     void a_node_that_waits_to_be_added_prevents_a_new_cluster() {
-        assertThat(withoutData(NO_DATA, new HasData("n3", List.of(), List.of(), false, false)))
+        assertThat(withoutData(
+                        NO_DATA,
+                        new HasData("n3", List.of(), List.of(), false, false, Optional.empty(), OptionalLong.empty())))
                 .isInstanceOf(Step.Wait.class);
         assertThat(new JoinDecision(config(), SavedMembership.WAITING).withoutData(round(NO_DATA, NO_DATA)))
                 .isInstanceOf(Step.Wait.class);
@@ -53,7 +57,8 @@ class JoinDecisionTest {
 
     @Test
     void a_node_that_starts_a_cluster_with_other_members_is_reported() {
-        HasData other = new HasData("n2", members("n2", "n4"), List.of(), false, false);
+        HasData other =
+                new HasData("n2", members("n2", "n4"), List.of(), false, false, Optional.empty(), OptionalLong.empty());
 
         assertThat(withoutData(other, NO_DATA))
                 .isInstanceOfSatisfying(
@@ -76,7 +81,14 @@ class JoinDecisionTest {
 
     @Test
     void an_empty_log_is_opened_only_when_the_removal_is_certain() {
-        HasData leaving = new HasData("n3", members("n2", "n3"), members("n1", "n2", "n3"), true, true);
+        HasData leaving = new HasData(
+                "n3",
+                members("n2", "n3"),
+                members("n1", "n2", "n3"),
+                true,
+                true,
+                Optional.empty(),
+                OptionalLong.empty());
         HasData leader = leader("n3", "n2", "n3");
 
         assertThat(withoutData(follower("n2", "n1", "n2", "n3"), leaving)).isInstanceOf(Step.Wait.class);
@@ -114,7 +126,14 @@ class JoinDecisionTest {
 
     @Test
     void a_node_is_a_member_when_the_leader_says_so() {
-        HasData adding = new HasData("n3", members("n1", "n2", "n3"), members("n2", "n3"), true, true);
+        HasData adding = new HasData(
+                "n3",
+                members("n1", "n2", "n3"),
+                members("n2", "n3"),
+                true,
+                true,
+                Optional.empty(),
+                OptionalLong.empty());
         HasData leader = leader("n3", "n1", "n2", "n3");
 
         assertThat(decision.withOpenLog(SavedMembership.WAITING, round(NO_ANSWER, adding)))
@@ -141,15 +160,16 @@ class JoinDecisionTest {
     }
 
     private static HasData startedSameCluster(String id) {
-        return new HasData(id, members("n3", "n2", "n1"), List.of(), false, false);
+        return new HasData(
+                id, members("n3", "n2", "n1"), List.of(), false, false, Optional.empty(), OptionalLong.empty());
     }
 
     private static HasData follower(String id, String... members) {
-        return new HasData(id, members(members), List.of(), true, false);
+        return new HasData(id, members(members), List.of(), true, false, Optional.empty(), OptionalLong.empty());
     }
 
     private static HasData leader(String id, String... members) {
-        return new HasData(id, members(members), List.of(), true, true);
+        return new HasData(id, members(members), List.of(), true, true, Optional.empty(), OptionalLong.empty());
     }
 
     private static List<RaftNodeConfig.Member> members(String... ids) {

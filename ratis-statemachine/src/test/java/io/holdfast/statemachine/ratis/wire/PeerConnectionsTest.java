@@ -98,7 +98,7 @@ class PeerConnectionsTest {
 
     private long ask(long term) throws IOException {
         return connections
-                .ask(PEER, request(term), PATIENCE)
+                .ask(PEER, request(term), PATIENCE, reply -> {})
                 .getRequestVoteReply()
                 .getTerm();
     }
@@ -177,7 +177,7 @@ class PeerConnectionsTest {
     void a_late_reply_is_not_taken_for_that_of_the_next_request() throws Exception {
         listen(this::voteWithDelayInTermOne);
 
-        assertThatThrownBy(() -> connections.ask(PEER, request(1), SHORT_TIMEOUT))
+        assertThatThrownBy(() -> connections.ask(PEER, request(1), SHORT_TIMEOUT, reply -> {}))
                 .isInstanceOf(SocketTimeoutException.class);
         silence.countDown();
 
@@ -288,10 +288,12 @@ class PeerConnectionsTest {
     void idle_connections_do_not_replace_one_that_was_used(boolean beginsRequests) throws Exception {
         listen(PeerConnectionsTest::vote);
         try (PeerConnection used = PeerConnection.open("127.0.0.1:" + address.getPort(), tls, PATIENCE)) {
-            used.ask(request(1), PATIENCE);
+            used.ask(request(1), PATIENCE, reply -> {});
             exceedLimit(beginsRequests);
 
-            assertThat(used.ask(request(2), PATIENCE).getRequestVoteReply().getTerm())
+            assertThat(used.ask(request(2), PATIENCE, reply -> {})
+                            .getRequestVoteReply()
+                            .getTerm())
                     .isEqualTo(2);
         }
     }

@@ -126,7 +126,7 @@ class PeerTlsTest extends PeerConnectionsTest {
                 new RaftPortListener(PeerTlsTest::answer, "127.0.0.1:7401", to, new RaftPortCounts())) {
             listener.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             try (PeerConnection connection = PeerConnection.open("127.0.0.1:" + port, from, PATIENCE)) {
-                return connection.ask(request, PATIENCE);
+                return connection.ask(request, PATIENCE, reply -> {});
             }
         }
     }

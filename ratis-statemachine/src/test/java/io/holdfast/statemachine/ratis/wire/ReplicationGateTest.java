@@ -21,6 +21,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
+import org.apache.ratis.util.function.CheckedSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Uses an implementation of Ratis that only records the requests. */
@@ -28,7 +29,8 @@ class ReplicationGateTest {
     private final List<String> calls = new ArrayList<>();
     private final CountDownLatch isWriting = new CountDownLatch(1);
     private final CountDownLatch disk = new CountDownLatch(1);
-    private final ReplicationGate gate = new ReplicationGate(new Ratis(), new Forced(), () -> this.log.lastIndex());
+    private final ReplicationGate gate =
+            new ReplicationGate(new Ratis(), new EmptyLog(), new Forced(), () -> this.log.lastIndex());
     private StoredLog log = () -> Long.MAX_VALUE;
 
     private final class Ratis implements RaftServerProtocol {
@@ -62,6 +64,44 @@ class ReplicationGateTest {
         @Override
         public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto request) {
             throw new AssertionError("this request does not change the log");
+        }
+    }
+
+    /** {@code LateRequestsTest} uses the real log. */
+    private static final class EmptyLog implements LocalLog {
+        @Override
+        public <T> T withFixedTerm(CheckedSupplier<T, IOException> work) throws IOException {
+            return work.get();
+        }
+
+        @Override
+        public long term() {
+            return 0;
+        }
+
+        @Override
+        public boolean isLeader() {
+            return false;
+        }
+
+        @Override
+        public long commitIndex() {
+            return -1;
+        }
+
+        @Override
+        public long membersIndex() {
+            return -1;
+        }
+
+        @Override
+        public long termAt(long index) {
+            return -1;
+        }
+
+        @Override
+        public boolean hasMembersAt(long index) {
+            return false;
         }
     }
 

@@ -1,0 +1,78 @@
+package io.holdfast.server.backup;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.OptionalLong;
+
+/**
+ * Decides at which log index a restored cluster starts, so that its fencing tokens are greater than all earlier ones
+ * (invariant I2 in {@code docs/architecture.md}).
+ *
+ * <p>A backup does not show whether it was restored before. Therefore the index follows from the <em>epoch</em>, the
+ * time of the restore: each second since 1970 counts as 16,384 log entries, which is more than a cluster can commit.
+ * Tokens stay positive until the year 2242. All members must start at the same index, so in a cluster of several nodes
+ * the operator gives the time.
+ *
+ * @param seconds the epoch, as a Unix time; empty if the index follows from the backup alone
+ * @param indexesAhead by how many log indexes the state of the backup moves up
+ */
+public record RestoreEpoch(OptionalLong seconds, long indexesAhead) {
+    /** The distance without an epoch. A cluster that commits 10,000 entries a second needs 19 days for it. */
+    public static final long FIXED_DISTANCE = 1L << 34;
+
+    private static final long INDEXES_PER_SECOND = 1L << 14;
+
+    /** An epoch in the future would be greater than that of a later restore. This allows for clocks that differ. */
+    private static final Duration MAX_AHEAD = Duration.ofMinutes(1);
+
+    /** The epoch is missing or cannot be used. */
+    public static final class BadEpochException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        private BadEpochException(String message) {
+            super(message);
+        }
+    }
+
+    /**
+     * Chooses the epoch.
+     *
+     * @param given the epoch from the operator, if any
+     * @param backupIndex log index of the backup
+     * @param createdAt when the backup was made
+     * @param members the number of members of the new cluster
+     * @param now the wall clock
+     * @throws BadEpochException if tokens could be repeated; the message names the value to use
+     */
+    public static RestoreEpoch choose(OptionalLong given, long backupIndex, Instant createdAt, int members, Instant now)
+            throws BadEpochException {
+        long created = createdAt.getEpochSecond();
+        // The index of such a backup follows the clock. A fixed distance would overtake the epoch of a later restore.
+        boolean hasEpoch = backupIndex > created * INDEXES_PER_SECOND / 2;
+        if (given.isEmpty() && members > 1) {
+            if (hasEpoch) {
+                throw new BadEpochException(
+                        "the cluster of this backup was itself restored with an epoch, so this restore needs one too: "
+                                + advice(now));
+            }
+            return new RestoreEpoch(given, FIXED_DISTANCE);
+        }
+        long epoch = given.orElse(now.getEpochSecond());
+        if (epoch > now.plus(MAX_AHEAD).getEpochSecond()) {
+            throw new BadEpochException("the epoch " + epoch + " is in the future: " + advice(now));
+        }
+        if (epoch < created && (given.isPresent() || hasEpoch)) {
+            throw new BadEpochException("the epoch " + epoch + " is earlier than the backup, which was made at "
+                    + created + " (" + createdAt + "): check the clock of this host, and " + advice(now));
+        }
+        long aheadOfClock = Math.max(0, backupIndex - created * INDEXES_PER_SECOND);
+        long index = (epoch + 1) * INDEXES_PER_SECOND + aheadOfClock;
+        return new RestoreEpoch(
+                OptionalLong.of(epoch), hasEpoch ? index - backupIndex : Math.max(FIXED_DISTANCE, index - backupIndex));
+    }
+
+    /** {@return which epoch the operator should give, as a clause} */
+    public static String advice(Instant now) {
+        return "add --epoch " + now.getEpochSecond() + " (the present Unix time), with the same number on all members";
+    }
+}

@@ -1,0 +1,68 @@
+package io.holdfast.statemachine.ratis.identity;
+
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Distinguishes a cluster from all others, also from those with the same name, and from the one whose backup it was
+ * restored from.
+ *
+ * @param value 32 hexadecimal digits
+ * @param index log index of the entry from which the id was made, or of the restored state
+ * @param isRestored whether a restore made the id. Then every member had it before its first log entry
+ */
+public record ClusterId(String value, long index, boolean isRestored) {
+    private static final int BYTES = 16;
+    private static final Pattern TEXT = Pattern.compile("([0-9a-f]{32}) (entry|restore) ([0-9]{1,18})");
+
+    /**
+     * Makes the id from a log entry, so that Raft decides on it. Each entry contains a random number of the leader.
+     *
+     * @param index log index of the entry
+     * @param entry its bytes
+     */
+    public static ClusterId ofEntry(long index, byte[] entry) {
+        return new ClusterId(hash(index, entry), index, false);
+    }
+
+    /**
+     * Makes the id of a restored cluster.
+     *
+     * @param index log index of the restored state
+     * @param seed the same bytes on all first members
+     */
+    public static ClusterId ofRestore(long index, byte[] seed) {
+        return new ClusterId(hash(index, seed), index, true);
+    }
+
+    private static String hash(long index, byte[] bytes) {
+        try {
+            MessageDigest sha = MessageDigest.getInstance("SHA-256");
+            sha.update(ByteBuffer.allocate(Long.BYTES).putLong(index).array());
+            return HexFormat.of().formatHex(sha.digest(bytes), 0, BYTES);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
+        }
+    }
+
+    /** {@return the id in a result of {@link #text}; empty if the text is something else} */
+    public static Optional<ClusterId> parse(String text) {
+        Matcher parts = TEXT.matcher(text);
+        return parts.matches()
+                ? Optional.of(new ClusterId(
+                        parts.group(1),
+                        Long.parseLong(parts.group(3)),
+                        parts.group(2).equals("restore")))
+                : Optional.empty();
+    }
+
+    /** {@return the form in the data folder and in messages between nodes} */
+    public String text() {
+        return value + (isRestored ? " restore " : " entry ") + index;
+    }
+}

@@ -1,0 +1,74 @@
+package io.holdfast.statemachine.ratis.wire;
+
+import java.io.IOException;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.function.CheckedSupplier;
+
+/** Tells the {@link ReplicationGate} what Ratis knows about the term, log and members of this node. */
+interface LocalLog {
+    /** Runs the work while the term and role of this node cannot change. The work must not wait for other threads. */
+    <T> T withFixedTerm(CheckedSupplier<T, IOException> work) throws IOException;
+
+    long term() throws IOException;
+
+    boolean isLeader() throws IOException;
+
+    long commitIndex() throws IOException;
+
+    /** {@return log index of the newest list of members} */
+    long membersIndex() throws IOException;
+
+    /** {@return term of the entry at this log index; −1 if the log has none} */
+    long termAt(long index) throws IOException;
+
+    /** {@return whether the entry at this log index is a list of members} */
+    boolean hasMembersAt(long index) throws IOException;
+
+    /** {@return the state of a running Ratis. The methods fail while it has not opened its log} */
+    static LocalLog of(RaftServer server, RaftGroupId groupId) {
+        return new LocalLog() {
+            @Override
+            public <T> T withFixedTerm(CheckedSupplier<T, IOException> work) throws IOException {
+                // Ratis changes term, vote and role only while it holds the monitor of this object.
+                synchronized (server.getDivision(groupId)) {
+                    return work.get();
+                }
+            }
+
+            @Override
+            public long term() throws IOException {
+                return server.getDivision(groupId).getInfo().getCurrentTerm();
+            }
+
+            @Override
+            public boolean isLeader() throws IOException {
+                return server.getDivision(groupId).getInfo().isLeader();
+            }
+
+            @Override
+            public long commitIndex() throws IOException {
+                return server.getDivision(groupId).getRaftLog().getLastCommittedIndex();
+            }
+
+            @Override
+            public long membersIndex() throws IOException {
+                return server.getDivision(groupId).getRaftConf().getLogEntryIndex();
+            }
+
+            @Override
+            public long termAt(long index) throws IOException {
+                TermIndex entry = server.getDivision(groupId).getRaftLog().getTermIndex(index);
+                return entry == null ? -1 : entry.getTerm();
+            }
+
+            @Override
+            public boolean hasMembersAt(long index) throws IOException {
+                LogEntryProto entry = server.getDivision(groupId).getRaftLog().get(index);
+                return entry != null && entry.hasConfigurationEntry();
+            }
+        };
+    }
+}

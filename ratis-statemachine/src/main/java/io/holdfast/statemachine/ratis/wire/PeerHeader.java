@@ -1,0 +1,53 @@
+package io.holdfast.statemachine.ratis.wire;
+
+import io.holdfast.statemachine.ratis.identity.ClusterId;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.Message;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
+
+/**
+ * What a node adds to each request and reply at the Raft port. The values are protobuf fields that Ratis does not
+ * define, so versions without cluster ids ignore them and send none.
+ *
+ * @param node id of the sender
+ * @param clusterId the id of its cluster; empty while it knows none
+ * @param membersIndex log index of a list of members: in the reply to a probe the sender's newest one, in a request
+ *     to change the members the one that the change is meant for
+ */
+public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLong membersIndex) {
+    private static final int NODE = 1000;
+    private static final int CLUSTER_ID = 1001;
+    private static final int MEMBERS_INDEX = 1002;
+
+    /** {@return the header of a request or reply; empty if an older version sent it} */
+    public static Optional<PeerHeader> of(Message message) {
+        UnknownFieldSet fields = message.getUnknownFields();
+        List<Long> index = fields.getField(MEMBERS_INDEX).getVarintList();
+        return text(fields, NODE)
+                .map(node -> new PeerHeader(
+                        node,
+                        text(fields, CLUSTER_ID).flatMap(ClusterId::parse),
+                        index.isEmpty() ? OptionalLong.empty() : OptionalLong.of(index.getFirst())));
+    }
+
+    private static Optional<String> text(UnknownFieldSet fields, int number) {
+        List<ByteString> values = fields.getField(number).getLengthDelimitedList();
+        return values.isEmpty()
+                ? Optional.empty()
+                : Optional.of(values.getFirst().toStringUtf8());
+    }
+
+    /** {@return the fields to set on a request or reply} */
+    public UnknownFieldSet fields() {
+        UnknownFieldSet.Builder fields = UnknownFieldSet.newBuilder();
+        fields.mergeLengthDelimitedField(NODE, ByteString.copyFromUtf8(node));
+        clusterId.ifPresent(id -> fields.mergeLengthDelimitedField(CLUSTER_ID, ByteString.copyFromUtf8(id.text())));
+        membersIndex.ifPresent(index -> fields.addField(
+                MEMBERS_INDEX,
+                UnknownFieldSet.Field.newBuilder().addVarint(index).build()));
+        return fields.build();
+    }
+}
