@@ -16,6 +16,10 @@ CONSTANTS
     MaxIndex,
     MaxConfigs,  \* 1: the members never change; a change needs 2 more
     HasSnapshots,
+    Pieces,      \* what a follower does with the members in a piece of a snapshot.
+                 \* "checked": it takes them unless the piece is late.
+                 \* "unchecked": a mistake. It always takes them.
+                 \* "none": the model has no pieces.
     OneAtATime   \* TRUE: a follower stores one request after the other.
                  \* FALSE: a mistake. While a follower writes the entries of a
                  \* request, it confirms any other request that
@@ -32,9 +36,10 @@ VARIABLES
     before,     \* before[t]: the entry before the first one of term t
     created,    \* created[t]: the last entry that the leader of term t created
     acked,      \* acked[t]: the last entry for which the leader of term t answered a client
-    configs     \* the entries that changed the members, each with the members after it
+    configs,    \* the entries that changed the members, each with the members after it
+    taken       \* taken[n]: the members that n has from a snapshot instead of its log
 
-vars == <<term, leads, log, disk, storing, confirmed, commit, before, created, acked, configs>>
+vars == <<term, leads, log, disk, storing, confirmed, commit, before, created, acked, configs, taken>>
 
 Terms == 1..MaxTerm
 Nothing == [term |-> 0, index |-> -1]   \* an empty log; the first entry has index 0
@@ -59,9 +64,14 @@ Entries(end) ==
 Config(end) ==
     LET known == {c \in configs : Contains(end, c.entry)}
     IN CHOOSE c \in known : \A d \in known : d.entry.index <= c.entry.index
-IsMajority(nodes, end) ==
-    LET members == Config(end).members
-    IN \A i \in DOMAIN members : 2 * Cardinality(nodes \cap members[i]) > Cardinality(members[i])
+IsMajorityOf(nodes, members) ==
+    \A i \in DOMAIN members : 2 * Cardinality(nodes \cap members[i]) > Cardinality(members[i])
+IsMajority(nodes, end) == IsMajorityOf(nodes, Config(end).members)
+
+(* The members that node n uses. Those from a snapshot have the index of   *)
+(* the entry that set them, and the index at which n has stored them.      *)
+NoneTaken == [members |-> <<>>, origin |-> -1, index |-> -1]
+MembersOf(n) == IF taken[n] = NoneTaken THEN Config(log[n]).members ELSE taken[n].members
 
 Init ==
     /\ term = [n \in Node |-> 0]
@@ -75,22 +85,26 @@ Init ==
     /\ created = [t \in Terms |-> Nothing]
     /\ acked = [t \in Terms |-> Nothing]
     /\ configs = {[entry |-> Nothing, members |-> <<Members>>]}
+    /\ taken = [n \in Node |-> NoneTaken]
 
 -----------------------------------------------------------------------------
 (* What a leader does *)
 
 (* The voters elect n. A node votes only for a log that is at least as new *)
-(* as its own. The new leader creates an entry at once.                    *)
+(* as its own. The new leader creates an entry with its members at once.   *)
 Elect(n, voters, t) ==
     /\ n \in voters
     /\ \A v \in voters : term[v] < t /\ Newer(log[v], log[n]) = log[n]
-    /\ IsMajority(voters, log[n])
+    /\ IsMajorityOf(voters, MembersOf(n))
     /\ term' = [v \in Node |-> IF v \in voters THEN t ELSE term[v]]
     /\ leads' = (leads \ voters) \cup {n}
     /\ before' = [before EXCEPT ![t] = log[n]]
     /\ created' = [created EXCEPT ![t] = After(log[n], t)]
     /\ log' = [log EXCEPT ![n] = After(@, t)]
-    /\ UNCHANGED <<disk, storing, confirmed, commit, acked, configs>>
+    /\ configs' = IF MembersOf(n) = Config(log[n]).members THEN configs
+                  ELSE configs \cup {[entry |-> After(log[n], t), members |-> MembersOf(n)]}
+    /\ taken' = [taken EXCEPT ![n] = NoneTaken]
+    /\ UNCHANGED <<disk, storing, confirmed, commit, acked>>
 
 (* The leader n appends entries to its log; e is the last of them. *)
 Create(n, e) ==
@@ -98,7 +112,7 @@ Create(n, e) ==
     /\ e.term = term[n] /\ e.index > log[n].index
     /\ log' = [log EXCEPT ![n] = e]
     /\ created' = [created EXCEPT ![term[n]] = e]
-    /\ UNCHANGED <<term, leads, disk, storing, confirmed, commit, before, acked>>
+    /\ UNCHANGED <<term, leads, disk, storing, confirmed, commit, before, acked, taken>>
 
 (* Whether m has confirmed e to the leader of term t. The leader can       *)
 (* receive the reply late, because it can commit late.                     *)
@@ -119,7 +133,7 @@ CanCommit(n, e) ==
 Commit(n, e) ==
     /\ CanCommit(n, e)
     /\ acked' = [acked EXCEPT ![term[n]] = Newer(@, e)]
-    /\ UNCHANGED <<term, leads, log, disk, storing, confirmed, commit, before, created, configs>>
+    /\ UNCHANGED <<term, leads, log, disk, storing, confirmed, commit, before, created, configs, taken>>
 
 (* A change of the members takes two entries: the first one contains the   *)
 (* old and the new members. After it is committed, the second one contains *)
@@ -163,6 +177,12 @@ Receive(n, t, from, to) ==
                    IF Contains(@, to) \/ \E r \in storing[n] : r.first = from.index + 1
                    THEN @ ELSE to]
             /\ UNCHANGED confirmed
+    \* Entries replace the members from a snapshot if they begin no later, or
+    \* contain members, as the first entry of each term does.
+    /\ taken' = IF /\ ~Contains(log[n], to) \/ to.index >= taken[n].index
+                   /\ \/ from.index < taken[n].index \/ from.term # to.term
+                      \/ Config(to).entry.index > from.index
+                THEN [taken EXCEPT ![n] = NoneTaken] ELSE taken
     /\ UNCHANGED <<disk, commit, before, created, acked, configs>>
 
 (* Node n has written its log to the disk up to the entry e, possibly      *)
@@ -176,7 +196,7 @@ Write(n, e) ==
                             Newer(other.to, r.to) = r.to
             IN /\ confirmed' = [confirmed EXCEPT ![n] = Confirmation(n, last.term, last.to)]
                /\ storing' = [storing EXCEPT ![n] = {}]
-    /\ UNCHANGED <<term, leads, log, commit, before, created, acked, configs>>
+    /\ UNCHANGED <<term, leads, log, commit, before, created, acked, configs, taken>>
 
 (* The follower n learns from a heartbeat of the leader of term t that e   *)
 (* is committed. It relies on that only up to what it has on its disk.     *)
@@ -185,7 +205,34 @@ LearnCommit(n, t, e) ==
     /\ IsCommitted(t, e) /\ Contains(disk[n], e) /\ Contains(log[n], e)
     /\ e.index > commit[n].index
     /\ commit' = [commit EXCEPT ![n] = e]
-    /\ UNCHANGED <<term, leads, log, disk, storing, confirmed, before, created, acked, configs>>
+    /\ UNCHANGED <<term, leads, log, disk, storing, confirmed, before, created, acked, configs, taken>>
+
+(* Each piece of a snapshot contains the newest members of the leader.     *)
+(* Node n may take them if the leader of term t is not a former one, and   *)
+(* the entry e of the snapshot is after the last one known as committed.   *)
+MayTakeMembers(n, t, e, committed) == t >= term[n] /\ ~Contains(committed, e)
+
+(* Node n takes members from a piece. It stores them at the index of the   *)
+(* snapshot if they are newer, so that the entries after it keep them.     *)
+TakeMembers(n, t, e, members, origin) ==
+    /\ taken' = [taken EXCEPT ![n] = [members |-> members, origin |-> origin,
+                                      index |-> IF origin < e.index THEN origin ELSE e.index]]
+    /\ term' = [term EXCEPT ![n] = IF t > @ THEN t ELSE @]
+    /\ leads' = IF t > term[n] THEN leads \ {n} ELSE leads
+    /\ UNCHANGED <<log, disk, storing, confirmed, commit, before, created, acked, configs>>
+
+(* Node n receives a piece of the snapshot after the entry e. The leader   *)
+(* of term t sent it when its log ended with "end", any time ago. The rest *)
+(* of the snapshot need not follow.                                        *)
+Piece(n, t, e, end) ==
+    LET sent == Config(end)
+        origin == IF sent.entry.term = t THEN sent.entry.index ELSE before[t].index + 1
+        hasNewer == log[n].term = t /\ Config(log[n]).entry.index > origin
+    IN /\ end.term = t /\ Contains(end, e) /\ IsCommitted(t, e)
+       /\ ~(n \in leads /\ t = term[n]) /\ storing[n] = {}
+       /\ Pieces = "checked" => MayTakeMembers(n, t, e, commit[n]) /\ ~hasNewer
+       /\ sent.members # MembersOf(n)   \* otherwise nothing of interest changes
+       /\ TakeMembers(n, t, e, sent.members, origin)
 
 (* The follower n receives a snapshot of the state after the entry e. It   *)
 (* replies when the snapshot is on its disk. If it knows that e is         *)
@@ -199,6 +246,8 @@ Install(n, t, e) ==
        ELSE /\ log' = [log EXCEPT ![n] = IF Contains(@, e) THEN @ ELSE e]
             /\ disk' = [disk EXCEPT ![n] = IF Contains(@, e) THEN @ ELSE e]
             /\ commit' = [commit EXCEPT ![n] = e]
+    \* The last piece has the members of the snapshot, or newer ones.
+    /\ taken' = IF taken[n].origin < Config(e).entry.index THEN [taken EXCEPT ![n] = NoneTaken] ELSE taken
     /\ confirmed' = [confirmed EXCEPT ![n] = Confirmation(n, t, e)]
     /\ term' = [term EXCEPT ![n] = t]
     /\ leads' = leads \ {n}
@@ -210,7 +259,7 @@ Crash(n) ==
     /\ log' = [log EXCEPT ![n] = disk[n]]
     /\ storing' = [storing EXCEPT ![n] = {}]
     /\ leads' = leads \ {n}
-    /\ UNCHANGED <<term, disk, confirmed, commit, before, created, acked, configs>>
+    /\ UNCHANGED <<term, disk, confirmed, commit, before, created, acked, configs, taken>>
 
 -----------------------------------------------------------------------------
 (* All steps that are possible within the limits of the model. *)
@@ -244,10 +293,14 @@ ReceiveCommit(n) ==
 ReceiveSnapshot(n) ==
     HasSnapshots /\ \E t \in Terms : \E e \in Entries(created[t]) : Install(n, t, e)
 
+ReceivePiece(n) ==
+    Pieces # "none" /\ \E t \in Terms : \E end \in Entries(created[t]) : \E e \in Entries(end) :
+        Piece(n, t, e, end)
+
 Next ==
     \E n \in Node : \/ ElectLeader(n) \/ CreateEntry(n) \/ CommitEntry(n) \/ ChangeConfig(n)
                    \/ ReceiveEntries(n) \/ ReceiveCommit(n) \/ ReceiveSnapshot(n)
-                   \/ Write(n, log[n]) \/ Crash(n)
+                   \/ ReceivePiece(n) \/ Write(n, log[n]) \/ Crash(n)
 
 Spec == Init /\ [][Next]_vars
 
@@ -270,6 +323,11 @@ ConfirmsWhatItHas ==
 (* What a node considers committed is part of its log on the disk. *)
 CommittedIsStored ==
     \A n \in Node : Contains(disk[n], commit[n])
+
+(* A node never returns to members that a committed entry of its log has   *)
+(* replaced. With them it could be elected by nodes that were removed.     *)
+KeepsCommittedMembers ==
+    \A n \in Node : taken[n] # NoneTaken => taken[n].origin >= Config(commit[n]).entry.index
 
 (* Nodes are interchangeable, which saves most of the work. *)
 Symmetry == Permutations(Members)

@@ -26,6 +26,9 @@ Follow(s) ==
       [] s.do = "receive" -> Contains(s.disk, s.entry) /\ Receive(n, s.term, Nothing, s.entry)
       [] s.do = "write" -> Optional(~Contains(disk[n], s.entry), Write(n, s.entry))
       [] s.do = "install" -> Install(n, s.term, s.entry)
+    \* A node takes the members from a piece of a snapshot. What it has applied is committed.
+      [] s.do = "take" -> /\ MayTakeMembers(n, s.term, s.entry, s.applied)
+                          /\ TakeMembers(n, s.term, s.entry, s.members, s.origin)
     \* The leader commits an entry as soon as a majority has confirmed it.
       [] s.do = "commit" -> Optional(CanCommit(n, s.entry), Commit(n, s.entry))
     \* A node applies an entry, and the leader answers clients. It must be committed.
@@ -45,6 +48,7 @@ TraceInit ==
             /\ created = Start[9]
             /\ acked = Start[10]
             /\ configs = Start[11]
+            /\ taken = Start[12]
 
 TraceNext ==
     /\ done < Len(Steps)

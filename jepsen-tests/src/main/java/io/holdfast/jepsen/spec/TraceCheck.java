@@ -120,6 +120,7 @@ public final class TraceCheck {
                                 MaxIndex = 0
                                 MaxConfigs = 1
                                 HasSnapshots = TRUE
+                                Pieces = "checked"
                                 OneAtATime = TRUE
                             SPECIFICATION TraceSpec
                             CHECK_DEADLOCK FALSE

@@ -33,6 +33,9 @@ final class TraceSteps {
     // The term of the applied entry at each log index, up to the present event.
     private final Map<Long, Long> appliedTerms = new HashMap<>();
 
+    // The last entry that each node has applied since its start, up to the present event.
+    private final Map<String, Entry> lastApplied = new HashMap<>();
+
     private static final class Term {
         // What the whole trace says, also later events.
         int number;
@@ -171,7 +174,11 @@ final class TraceSteps {
 
     private void translate(Event event) {
         switch (event.kind()) {
-            case "start" -> add(event, "start", event.node(), "");
+            case "start" -> {
+                lastApplied.remove(event.node());
+                add(event, "start", event.node(), "");
+            }
+            case "take" -> take(event);
             case "vote" -> {
                 Term term = terms.get(event.term());
                 if (term != null && term.leader.equals(event.json().get("for").textValue())) {
@@ -206,6 +213,9 @@ final class TraceSteps {
             }
             case "apply", "members" -> {
                 Entry entry = event.entry();
+                if (entry.term() > 0) {
+                    lastApplied.put(event.node(), entry);
+                }
                 Long known = appliedTerms.put(entry.index(), entry.term());
                 if (entry.term() > 0 && (known == null || !known.equals(entry.term()))) {
                     add(event, "apply", event.node(), entry(entry));
@@ -213,6 +223,18 @@ final class TraceSteps {
             }
             default -> throw new IllegalArgumentException("unknown event in a trace: " + event.json());
         }
+    }
+
+    private void take(Event event) {
+        elect(event, event.term());
+        Members members = new Members(event.names("previous"), event.names("members"));
+        add(
+                event,
+                "take",
+                event.node(),
+                term(event.term(), entry(event.entry())) + ", members |-> " + members.text() + ", origin |-> "
+                        + event.json().get("origin").longValue() + ", applied |-> "
+                        + text(lastApplied.getOrDefault(event.node(), Entry.NOTHING)));
     }
 
     /** Adds the election of the leader before the first event of its term. */

@@ -6,10 +6,13 @@ import io.holdfast.jepsen.checker.Verdict;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Uses traces that real nodes have written during runs of the fault harness. Two of them had an error of {@code ConvictionIT} planted. */
 class TraceCheckTest {
@@ -51,6 +54,24 @@ class TraceCheckTest {
                 changed(folder, "n.", "\"term\":3,\"entry\":[1,170],\"own\"", "\"term\":3,\"entry\":[1,160],\"own\""));
 
         assertThat(verdict.problems()).singleElement().asString().contains("elect", "n1");
+    }
+
+    /** At the end of the trace, n3 is in term 3 and has applied entry 100. */
+    @ParameterizedTest
+    @CsvSource({"1, 9999, false", "3, 100, false", "3, 9999, true"})
+    void members_are_taken_only_from_a_piece_of_the_present_leader_with_a_newer_state(
+            long term, long index, boolean isAllowed, @TempDir Path folder) throws IOException, InterruptedException {
+        Map<String, Path> traces = changed(folder, "", "", "");
+        Files.writeString(
+                traces.get("n3"),
+                "{\"at\":" + Long.MAX_VALUE + ",\"event\":\"take\",\"term\":" + term + ",\"entry\":["
+                        + (index == 100 ? 1 : 3) + "," + index
+                        + "],\"origin\":0,\"members\":[\"n1\",\"n2\"],\"previous\":[]}\n",
+                StandardOpenOption.APPEND);
+
+        assertThat(check.check(traces).problems())
+                .hasSize(isAllowed ? 0 : 1)
+                .allMatch(problem -> problem.contains("\"take\""));
     }
 
     /** One node gives another token than the others for the same log entry. */

@@ -138,7 +138,7 @@ final class RaftRequestHandler {
     }
 
     private InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {
-        return RaftTrace.answering(request, replication.install(request));
+        return RaftTrace.installing(request, () -> replication.install(request));
     }
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {

@@ -29,6 +29,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftTrace {
     private static final @Nullable RaftTrace TRACE = open(System.getProperty("holdfast.trace"));
+
+    /** The piece of a snapshot on which this thread works. Ratis reports the members that it takes on the same thread. */
+    private static final ThreadLocal<InstallSnapshotRequestProto> PIECE = new ThreadLocal<>();
 
     private final ReentrantLock lock = new ReentrantLock();
     private final OutputStream file;
@@ -110,8 +114,17 @@ public final class RaftTrace {
         return reply;
     }
 
-    /** This node is about to answer a leader that sends a snapshot. */
-    static InstallSnapshotReplyProto answering(InstallSnapshotRequestProto request, InstallSnapshotReplyProto reply) {
+    /** Lets this node work on a piece of a snapshot, and records what it is about to answer. */
+    static InstallSnapshotReplyProto installing(
+            InstallSnapshotRequestProto request, CheckedSupplier<InstallSnapshotReplyProto, IOException> install)
+            throws IOException {
+        InstallSnapshotReplyProto reply;
+        PIECE.set(request);
+        try {
+            reply = install.get();
+        } finally {
+            PIECE.remove();
+        }
         if (TRACE != null) {
             boolean isComplete = switch (reply.getResult()) {
                 case SUCCESS -> request.getSnapshotChunk().getDone();
@@ -178,13 +191,25 @@ public final class RaftTrace {
         return "[\"" + what + "\",\"" + name + "\"," + token.value() + "]";
     }
 
-    /** This node has applied an entry with the members of the cluster. While they change, it contains the previous ones, too. */
+    /**
+     * This node has applied an entry with the members of the cluster, or has taken them from a piece of a snapshot.
+     * While they change, the trace contains the previous ones, too.
+     */
     public static void applied(TermIndex entry, RaftConfigurationProto members) {
-        if (TRACE != null) {
+        if (TRACE == null) {
+            return;
+        }
+        String lists =
+                ",\"members\":" + names(members.getPeersList()) + ",\"previous\":" + names(members.getOldPeersList());
+        InstallSnapshotRequestProto piece = PIECE.get();
+        if (piece == null) {
+            TRACE.write("members", "\"entry\":" + position(entry) + lists);
+        } else {
             TRACE.write(
-                    "members",
-                    "\"entry\":" + position(entry) + ",\"members\":" + names(members.getPeersList()) + ",\"previous\":"
-                            + names(members.getOldPeersList()));
+                    "take",
+                    "\"term\":" + piece.getLeaderTerm() + ",\"entry\":"
+                            + position(piece.getSnapshotChunk().getTermIndex()) + ",\"origin\":"
+                            + piece.getLastRaftConfigurationLogEntryProto().getIndex() + lists);
         }
     }
 

@@ -203,7 +203,7 @@ final class ReplicationGate {
         return request;
     }
 
-    private static InstallSnapshotReplyProto refuseOldTerm(InstallSnapshotRequestProto request, long term) {
+    private InstallSnapshotReplyProto refuseOldTerm(InstallSnapshotRequestProto request, long term) {
         RaftRpcRequestProto head = request.getServerRequest();
         LOG.info(
                 "Refused a piece of a snapshot that {} sent in term {}, because the term is {} now",
