@@ -32,6 +32,7 @@ class FaultRunIT {
         "LOCK, disk-stall peer-replies",
         "LOCK, disk-stall-kill",
         "READ_WRITE, snapshot-replies",
+        "LOCK, late-messages",
         // Not both at the same time: a renewal could then fail on each way to the leader, until the lease is over.
         "FENCED, silent-nodes",
         "FENCED, silent-clients",

@@ -26,6 +26,7 @@ public final class Rules {
                             new TimelyExpiry(),
                             ClusterRule.NO_LEAKS,
                             ClusterRule.ONE_STATE,
+                            new MemberAgreement(),
                             new Availability(),
                             ClusterRule.CATCH_UP,
                             new KeptLeases(),

@@ -57,7 +57,8 @@ public record Evidence(
                         after.replicas(),
                         after.before(),
                         after.complaints(),
-                        after.late()));
+                        after.late(),
+                        after.members()));
     }
 
     /** {@return all events in log order; empty if nobody watched} */

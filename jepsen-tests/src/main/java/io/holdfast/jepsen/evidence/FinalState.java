@@ -10,24 +10,38 @@ import java.util.List;
  * @param before states during the run, at log indexes at which several nodes were seen
  * @param complaints nodes that ended by themselves, and errors in the logs
  * @param late one line for each time that a node did not catch up after a fault
+ * @param members the members that each node reported during the run, in the order of time
  */
 public record FinalState(
         List<String> leaks,
         List<NodeState> replicas,
         List<NodeState> before,
         List<String> complaints,
-        List<String> late) {
+        List<String> late,
+        List<SeenMembers> members) {
     /** Nothing is known. */
-    public static final FinalState UNKNOWN = new FinalState(List.of(), List.of(), List.of(), List.of(), List.of());
+    public static final FinalState UNKNOWN =
+            new FinalState(List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
 
-    /** Copies the lists. Runs of earlier versions did not record late nodes. */
+    /** Copies the lists. Runs of earlier versions did not record late nodes and members. */
     public FinalState {
         leaks = List.copyOf(leaks);
         replicas = List.copyOf(replicas);
         before = List.copyOf(before);
         complaints = List.copyOf(complaints);
         late = late == null ? List.of() : List.copyOf(late);
+        members = members == null ? List.of() : List.copyOf(members);
     }
+
+    /**
+     * The members that a node reported.
+     *
+     * @param round the same number for nodes that were asked at the same time
+     * @param node its name
+     * @param appliedIndex the log index of its state
+     * @param ids of the members, sorted
+     */
+    public record SeenMembers(int round, String node, long appliedIndex, List<String> ids) {}
 
     /**
      * The state of a node.

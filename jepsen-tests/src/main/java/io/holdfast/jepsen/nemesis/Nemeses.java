@@ -112,6 +112,24 @@ public final class Nemeses {
                 IdleConnections.thenKillLeader(),
                 20,
                 24);
+        add(
+                "late-messages",
+                "copies of Raft requests of every type arrive after leader and members have changed",
+                MessageFaults.deliverLate(),
+                7,
+                10);
+        add(
+                "crossed-nodes",
+                "the leader is cut off, and the addresses of nodes lead it to other nodes (best with --nodes 5)",
+                MessageFaults.crossNodes(),
+                6,
+                10);
+        add(
+                "crossed-clusters",
+                "the leader is cut off, and the addresses of nodes lead it to a second cluster with the same name",
+                MessageFaults.crossClusters(),
+                6,
+                10);
     }
 
     private Nemeses() {}

@@ -61,7 +61,7 @@ final class PeerFaults {
     }
 
     /** A leader removes only complete log files, and a new leader starts a new file. */
-    private static void removeLog(FaultTargets targets, NodeProcess victim) {
+    static void removeLog(FaultTargets targets, NodeProcess victim) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!ClusterFaults.transferLeadership(targets) && System.nanoTime() - deadline < 0) {
             LockSupport.parkNanos(INTERVAL_NANOS);

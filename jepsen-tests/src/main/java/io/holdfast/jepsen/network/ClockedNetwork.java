@@ -104,6 +104,16 @@ public final class ClockedNetwork implements Network {
     }
 
     @Override
+    public void copyRequests(Optional<RequestCopies> copies) {
+        inner.copyRequests(copies);
+    }
+
+    @Override
+    public void cross(NetworkPath path, Optional<NodeAddress> to) {
+        inner.cross(path, to);
+    }
+
+    @Override
     public void reset(NetworkPath path) {
         inner.reset(path);
     }

@@ -1,6 +1,7 @@
 package io.holdfast.jepsen.network;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The hosts of a run and the paths between them. A change takes effect before its method returns. Thread safe. */
@@ -19,6 +20,22 @@ public interface Network extends AutoCloseable {
     /** Changes what happens to the replies that one node sends to another from its Raft port, for present and later connections. */
     default void set(NetworkPath path, ReplyFaults faults) {
         throw new UnsupportedOperationException("this network cannot disturb replies");
+    }
+
+    /** Starts or ends to keep copies of the requests that nodes send to Raft ports. {@link #clear} does not end it. */
+    default void copyRequests(Optional<RequestCopies> copies) {
+        throw new UnsupportedOperationException("this network cannot copy requests");
+    }
+
+    /**
+     * Makes the Raft address of one node lead to another Raft port, for one sender, as after a stale DNS entry. The
+     * conditions on the path do not apply to these connections.
+     *
+     * @param path from the sender to the node that it wants to reach
+     * @param to where its connections lead; empty for the right node
+     */
+    default void cross(NetworkPath path, Optional<NodeAddress> to) {
+        throw new UnsupportedOperationException("this network cannot cross addresses");
     }
 
     /** Breaks the connections between two hosts; both ends notice it. */

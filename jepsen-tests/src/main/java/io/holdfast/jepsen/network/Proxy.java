@@ -27,6 +27,11 @@ final class Proxy implements AutoCloseable {
     /** Creates connections for the protocol of the port. */
     interface Protocol {
         Connection connection(NetworkPath path, Socket client, Socket server);
+
+        /** {@return the port on this machine to which connections on a path lead instead of the node} */
+        default Optional<Integer> wrongPort(NetworkPath path) {
+            return Optional.empty();
+        }
     }
 
     /**
@@ -73,13 +78,19 @@ final class Proxy implements AutoCloseable {
 
     private void forward(Socket client) {
         try (client;
-                Socket server = connect(client)) {
+                Socket server = connect(client, target)) {
             // Only after connecting: this takes long, and while a node is down its clients try again and again.
             Optional<String> origin = origins.of(client);
             if (origin.isEmpty()) {
                 return;
             }
             NetworkPath path = new NetworkPath(origin.get(), host);
+            Optional<Integer> wrongPort = protocol.wrongPort(path);
+            if (wrongPort.isPresent()) {
+                server.shutdownOutput();
+                forwardToWrongPort(path, client, wrongPort.get());
+                return;
+            }
             Gate there = gates.apply(path);
             Gate back = gates.apply(path.back());
             there.pass(0);
@@ -96,7 +107,20 @@ final class Proxy implements AutoCloseable {
         }
     }
 
-    private Socket connect(Socket client) throws IOException {
+    private void forwardToWrongPort(NetworkPath path, Socket client, int port)
+            throws IOException, InterruptedException {
+        try (Socket wrong = connect(client, new InetSocketAddress(InetAddress.getLoopbackAddress(), port))) {
+            Connection connection = protocol.connection(path, client, wrong);
+            connections.add(connection);
+            gates.apply(path).countDisturbance();
+            // The fault can have ended before the connection was registered.
+            if (protocol.wrongPort(path).isPresent()) {
+                connection.forward(new Gate(), new Gate());
+            }
+        }
+    }
+
+    private static Socket connect(Socket client, InetSocketAddress target) throws IOException {
         Socket socket = new Socket();
         try {
             socket.connect(target);

@@ -1,7 +1,9 @@
 package io.holdfast.jepsen.network;
 
+import java.net.Socket;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -15,6 +17,9 @@ public final class ProxyNetwork implements Network {
     private final ConnectionOrigins origins = new ConnectionOrigins();
     private final Map<NetworkPath, Gate> gates = new ConcurrentHashMap<>();
     private final Map<String, List<Proxy>> proxies = new ConcurrentHashMap<>();
+
+    private final Map<NetworkPath, NodeAddress> crossed = new ConcurrentHashMap<>();
+    private volatile Optional<RequestCopies> copies = Optional.empty();
 
     /** Has no hosts yet. This JVM counts as the host {@code harness}. */
     public ProxyNetwork() {
@@ -31,11 +36,23 @@ public final class ProxyNetwork implements Network {
                 List.of(
                         proxy(node, reached.clientPort(), listens.clientPort(), Connection::new),
                         proxy(node, reached.redisPort(), listens.redisPort(), Connection::new),
-                        proxy(node, reached.raftPort(), listens.raftPort(), RaftConnection::new)));
+                        proxy(node, reached.raftPort(), listens.raftPort(), new RaftProtocol())));
         if (before != null) {
             before.forEach(Proxy::close);
         }
         return new Site(host(node), listens, reached);
+    }
+
+    private final class RaftProtocol implements Proxy.Protocol {
+        @Override
+        public Connection connection(NetworkPath path, Socket client, Socket server) {
+            return new RaftConnection(path, client, server, () -> copies);
+        }
+
+        @Override
+        public Optional<Integer> wrongPort(NetworkPath path) {
+            return Optional.ofNullable(crossed.get(path)).map(NodeAddress::raftPort);
+        }
     }
 
     private Proxy proxy(String node, int port, int target, Proxy.Protocol protocol) {
@@ -59,6 +76,19 @@ public final class ProxyNetwork implements Network {
     @Override
     public void set(NetworkPath path, ReplyFaults faults) {
         gate(path).set(faults);
+    }
+
+    @Override
+    public void copyRequests(Optional<RequestCopies> keeper) {
+        copies = keeper;
+    }
+
+    @Override
+    public void cross(NetworkPath path, Optional<NodeAddress> to) {
+        NodeAddress before = to.isPresent() ? crossed.put(path, to.get()) : crossed.remove(path);
+        if (to.isPresent() || before != null) {
+            connections(path).filter(RaftConnection.class::isInstance).forEach(Connection::reset);
+        }
     }
 
     @Override
@@ -87,6 +117,7 @@ public final class ProxyNetwork implements Network {
 
     @Override
     public void clear() {
+        crossed.keySet().forEach(path -> cross(path, Optional.empty()));
         gates.values().forEach(gate -> {
             gate.set(PathConditions.CLEAR);
             gate.set(ReplyFaults.NONE);

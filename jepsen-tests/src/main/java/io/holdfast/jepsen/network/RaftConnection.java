@@ -6,9 +6,11 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * A connection to the Raft port of a node, on which single replies can be lost, delayed or repeated.
@@ -16,13 +18,16 @@ import java.util.concurrent.TimeUnit;
  * <p>The node first sends four bytes. Then each side sends messages, each with its length in the four bytes before it. The node answers one request after the other.
  */
 final class RaftConnection extends Connection {
-    private static final int GREETING_BYTES = 4;
+    static final int GREETING_BYTES = 4;
 
     /** What happens to the replies that have not arrived yet, in the order of their requests. */
     private final Queue<ReplyFault> faults = new ConcurrentLinkedQueue<>();
 
-    RaftConnection(NetworkPath path, Socket client, Socket server) {
+    private final Supplier<Optional<RequestCopies>> copies;
+
+    RaftConnection(NetworkPath path, Socket client, Socket server, Supplier<Optional<RequestCopies>> copies) {
         super(path, client, server);
+        this.copies = copies;
     }
 
     @Override
@@ -34,6 +39,10 @@ final class RaftConnection extends Connection {
                     ? ReplyFault.NONE // saves the time to parse the request
                     : chosen.next(PeerRequest.of(frame, Integer.BYTES));
             faults.add(fault);
+            Optional<RequestCopies> keeper = copies.get();
+            if (keeper.isPresent()) {
+                keeper.get().add(path(), frame);
+            }
             send(to, frame, frame.length, there);
             if (fault.kind() == ReplyFault.Kind.REPEATED) {
                 send(to, frame, frame.length, there);

@@ -155,6 +155,11 @@ public final class RealCluster implements AutoCloseable {
         return node;
     }
 
+    /** {@return another running cluster with the same name and node ids, which the caller must close} */
+    public RealCluster startTwin() {
+        return start(folder.resolveSibling("twin-" + System.nanoTime()), nodes.size(), java, settings);
+    }
+
     /** Stops a node that is no longer a member, and forgets it. */
     public void forget(NodeProcess node) {
         node.close();

@@ -44,7 +44,7 @@ final class FinalCheck {
         for (NodeProcess node : cluster.nodes()) {
             node.crashes().forEach(exit -> complaints.add(node.id() + " had ended by itself with exit code " + exit));
         }
-        return new FinalState(leaks, replicas, states.comparable(), complaints, late);
+        return new FinalState(leaks, replicas, states.comparable(), complaints, late, states.members());
     }
 
     /** Returns the first result that is as expected, or the last one before the timeout. */

@@ -3,8 +3,11 @@ package io.holdfast.jepsen.run;
 import static java.util.stream.Collectors.groupingBy;
 
 import io.holdfast.jepsen.evidence.FinalState.NodeState;
+import io.holdfast.jepsen.evidence.FinalState.SeenMembers;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
+import io.holdfast.v1.GetNodeStatusResponse;
+import io.holdfast.v1.Member;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -21,6 +24,7 @@ final class StateWatch implements AutoCloseable {
 
     private final RealCluster cluster;
     private final Queue<NodeState> seen = new ConcurrentLinkedQueue<>();
+    private final Queue<SeenMembers> members = new ConcurrentLinkedQueue<>();
     private final Thread thread;
     private volatile boolean isClosed;
 
@@ -31,23 +35,45 @@ final class StateWatch implements AutoCloseable {
     }
 
     private void watch() {
-        while (!isClosed) {
+        for (int count = 0; !isClosed; count++) {
+            int round = count;
             // All at the same time, because only states at the same log index can be compared.
             cluster.nodes().stream()
-                    .map(node -> CompletableFuture.runAsync(
-                            () -> replica(node).ifPresent(seen::add), Thread::startVirtualThread))
+                    .map(node -> CompletableFuture.runAsync(() -> read(node, round), Thread::startVirtualThread))
                     .toList()
                     .forEach(CompletableFuture::join);
             LockSupport.parkNanos(INTERVAL.toNanos());
         }
     }
 
+    private void read(NodeProcess node, int round) {
+        node.wire().statusWithDigest().ifPresent(status -> {
+            state(node, status).ifPresent(seen::add);
+            // A node that is not a member yet, or is stopping, reports the members in its configuration.
+            if (status.getWaiting().isEmpty() && status.getTerm() > 0) {
+                List<String> ids = status.getMembersList().stream()
+                        .map(Member::getNodeId)
+                        .sorted()
+                        .toList();
+                members.add(new SeenMembers(round, node.id(), status.getAppliedIndex(), ids));
+            }
+        });
+    }
+
     /** {@return the state of a node; empty if it does not answer} */
     static Optional<NodeState> replica(NodeProcess node) {
-        return node.wire()
-                .statusWithDigest()
-                .filter(status -> !status.getDigest().isEmpty())
-                .map(status -> new NodeState(node.id(), status.getAppliedIndex(), status.getDigest()));
+        return node.wire().statusWithDigest().flatMap(status -> state(node, status));
+    }
+
+    private static Optional<NodeState> state(NodeProcess node, GetNodeStatusResponse status) {
+        return status.getDigest().isEmpty()
+                ? Optional.empty()
+                : Optional.of(new NodeState(node.id(), status.getAppliedIndex(), status.getDigest()));
+    }
+
+    /** {@return the members that the nodes have reported, in the order of time} */
+    List<SeenMembers> members() {
+        return List.copyOf(members);
     }
 
     /** {@return the states at all log indexes at which several nodes were seen} */

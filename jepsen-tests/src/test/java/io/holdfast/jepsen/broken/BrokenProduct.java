@@ -126,6 +126,10 @@ final class BrokenProduct {
                         new Change(WIRE + "NewConnections", isTypeInitializer(), WaitsForFirstRequest.class));
             case DEAD_CONNECTION_KEPT ->
                 List.of(new Change("io.holdfast.client.internal.connect.Channels", named("noAnswer"), Skipped.class));
+            case MEMBERS_FROM_LATE_PIECE ->
+                List.of(new Change(WIRE + "ReplicationGate", named("refuseOldTerm"), InstallsAtOnce.class));
+            case ONE_NODE_COUNTS_TWICE, OTHER_CLUSTER_COUNTS ->
+                List.of(new Change(WIRE + "PeerCheck", named("checkRequest").or(named("checkReply")), Skipped.class));
         };
     }
 

@@ -19,10 +19,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Plants known errors in the product. The harness must find each of them within 30 seconds of faults, and the traces must show those that change what nodes do. */
 @Tag("convictions")
@@ -33,8 +34,14 @@ class ConvictionIT {
     @TempDir
     Path folder;
 
+    /** {@return all variants, or those whose names match the property {@code holdfast.planted}} */
+    static Stream<Variant> variants() {
+        String names = System.getProperty("holdfast.planted", ".*");
+        return Stream.of(Variant.values()).filter(variant -> variant.name().matches(names));
+    }
+
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("variants")
     void the_harness_detects_a_broken_store(Variant variant) throws IOException, InterruptedException {
         boolean needsClocks = variant.nemeses().contains(Nemeses.CLOCKS);
         assumeTrue(!needsClocks || ClockedNetwork.library().isPresent(), "needs the package faketime");
@@ -52,7 +59,7 @@ class ConvictionIT {
                     variant.nemeses(),
                     SECONDS,
                     seed,
-                    3,
+                    variant.nodes(),
                     variant.clients(),
                     Math.min(3, variant.clients() / 3),
                     Long.getLong("holdfast.election-timeout", 0));

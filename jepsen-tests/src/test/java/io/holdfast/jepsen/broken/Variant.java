@@ -87,7 +87,31 @@ enum Variant {
             "availability"),
     /** A client does not open another connection when answers are missing. */
     DEAD_CONNECTION_KEPT(
-            "a client stays on a dead connection", Workload.LOCK, List.of("silent-clients"), "kept-leases");
+            "a client stays on a dead connection", Workload.LOCK, List.of("silent-clients"), "kept-leases"),
+    /** Ratis gets the pieces of a former leader, refuses them, and takes their members. */
+    MEMBERS_FROM_LATE_PIECE(
+            "a follower takes the members from a late piece of a snapshot",
+            Workload.LOCK,
+            List.of("late-messages"),
+            "same-members"),
+    /** A node checks neither the recipient of a request nor the sender of a reply. */
+    ONE_NODE_COUNTS_TWICE(
+            "a leader counts the replies of one node for others",
+            Workload.LOCK,
+            List.of("crossed-nodes"),
+            "mutual-exclusion",
+            "linearizability",
+            "fencing-order",
+            "one-state"),
+    /** A node does not check the id of the cluster. */
+    OTHER_CLUSTER_COUNTS(
+            "a leader counts the replies of another cluster",
+            Workload.LOCK,
+            List.of("crossed-clusters"),
+            "mutual-exclusion",
+            "linearizability",
+            "fencing-order",
+            "one-state");
     private final String description;
     private final Workload workload;
 
@@ -121,10 +145,21 @@ enum Variant {
         return compareTo(LONGER_REPEATED_REQUEST) < 0 ? 12 : 3;
     }
 
+    /** {@return the size of the cluster. Of three nodes, the leader and any one follower are a majority} */
+    int nodes() {
+        return this == ONE_NODE_COUNTS_TWICE ? 5 : 3;
+    }
+
     /** {@return whether the traces of the nodes show the error} */
     boolean isVisibleInTraces() {
         return switch (this) {
-            case TOKENS_NOT_REPLICATED, ANSWER_BEFORE_COMMIT, RENEWALS_NOT_REPLICATED, LONGER_REPEATED_REQUEST -> true;
+            case TOKENS_NOT_REPLICATED,
+                    ANSWER_BEFORE_COMMIT,
+                    RENEWALS_NOT_REPLICATED,
+                    LONGER_REPEATED_REQUEST,
+                    MEMBERS_FROM_LATE_PIECE,
+                    ONE_NODE_COUNTS_TWICE,
+                    OTHER_CLUSTER_COUNTS -> true;
             default -> false;
         };
     }

@@ -114,7 +114,7 @@ class LivenessTest {
     @Test
     void a_node_that_does_not_catch_up_is_named() {
         List<NodeState> replicas = List.of(new NodeState("n1", 5, "d"));
-        FinalState after = new FinalState(List.of(), replicas, List.of(), List.of(), List.of("n1 is late"));
+        FinalState after = new FinalState(List.of(), replicas, List.of(), List.of(), List.of("n1 is late"), List.of());
         Evidence evidence = new Evidence(new RunHistory(List.of()), Map.of(), List.of(), List.of(), after);
 
         assertThat(ClusterRule.CATCH_UP.check(evidence).problems()).containsExactly("n1 is late");
