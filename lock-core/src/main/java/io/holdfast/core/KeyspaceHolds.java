@@ -34,11 +34,11 @@ final class KeyspaceHolds implements KeyspaceLocks {
         }
         Hold holder = lock.holders.first();
         if (holder == null && lock.delay != null) {
-            return Optional.of(new OtherOwner("lock-delay", lock.delay.deadlineNanos() - state.clockNanos()));
+            return Optional.of(new OtherOwner(Optional.empty(), lock.delay.deadlineNanos() - state.clockNanos()));
         }
         // Without a holder, the lock is reserved for the first waiter, which waits for other locks too.
         LeaseState lease = holder != null ? holder.lease : Objects.requireNonNull(lock.queue.first()).lease;
-        return Optional.of(new OtherOwner(lease.owner().toString(), lease.remainingNanos(state.clockNanos())));
+        return Optional.of(new OtherOwner(Optional.of(lease.owner()), lease.remainingNanos(state.clockNanos())));
     }
 
     @Override
@@ -53,6 +53,11 @@ final class KeyspaceHolds implements KeyspaceLocks {
     @Override
     public long freeBytes() {
         return state.freeKeyspaceBytes();
+    }
+
+    @Override
+    public int featureLevel() {
+        return state.featureLevel();
     }
 
     @Override

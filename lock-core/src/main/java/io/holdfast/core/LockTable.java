@@ -9,9 +9,11 @@ import io.holdfast.core.history.HistoryView;
 import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.StoreImage;
+import io.holdfast.core.keyspace.EntryBudget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.Hex;
 import io.holdfast.core.model.LeaseOwner;
@@ -124,14 +126,18 @@ public final class LockTable {
     public Applied apply(Position position, List<Command> commands) {
         state.advanceTo(position);
         leases.expireDue();
+        if (state.featureLevel() >= FeatureLevel.STRICT_KEYS) {
+            state.keyspaces.values().forEach(keyspace -> keyspace.expireDue(state.clockNanos()));
+        }
+        EntryBudget budget = new EntryBudget();
         List<Outcome> outcomes = new ArrayList<>(commands.size());
         for (Command command : commands) {
-            outcomes.add(run(command));
+            outcomes.add(run(command, budget));
         }
         return new Applied(position, outcomes, state.takeEvents());
     }
 
-    private Outcome run(Command command) {
+    private Outcome run(Command command, EntryBudget budget) {
         if (command.featureLevel() > state.featureLevel()) {
             return new Outcome.FeatureLevelTooLow(command.featureLevel(), state.featureLevel());
         }
@@ -145,16 +151,27 @@ public final class LockTable {
             case Command.SetLimit set -> requests.setLimit(set);
             case Command.RaiseFeatureLevel raise ->
                 new Outcome.FeatureLevel(state.raiseFeatureLevel(raise.level(), raise.storeMib()));
-            case Command.OnKeyspace on -> runOnKeyspace(on);
+            case Command.OnKeyspace on ->
+                budget.execute(keyspaceOf(on), state.featureLevel(), state.clockNanos(), on.command());
         };
     }
 
-    private Outcome runOnKeyspace(Command.OnKeyspace on) {
+    private HostedKeyspace keyspaceOf(Command.OnKeyspace on) {
         HostedKeyspace keyspace = state.keyspaces.get(on.keyspace());
         if (keyspace == null) {
             throw new IllegalArgumentException("this program does not support keyspace " + on.keyspace());
         }
-        return keyspace.execute(state.clockNanos(), on.command());
+        return keyspace;
+    }
+
+    /**
+     * Tells whether a command of a keyspace looks like the renewal or release of a lock by its holder. Changes nothing.
+     *
+     * @param command the command
+     * @return whether it does
+     */
+    public boolean isFromHolder(Command.OnKeyspace command) {
+        return keyspaceOf(command).isFromHolder(command.command());
     }
 
     /**
@@ -204,6 +221,11 @@ public final class LockTable {
     /** {@return the next lease time at which something expires unless it is renewed, in ns; empty if nothing expires} */
     public OptionalLong nextDeadlineNanos() {
         long next = state.deadlines.earliest().map(Expirable::deadlineNanos).orElse(KeyspaceLocks.NO_DEADLINE);
+        if (state.featureLevel() >= FeatureLevel.STRICT_KEYS) {
+            for (HostedKeyspace keyspace : state.keyspaces.values()) {
+                next = Math.min(next, keyspace.nextDeadlineNanos().orElse(next));
+            }
+        }
         return next == KeyspaceLocks.NO_DEADLINE ? OptionalLong.empty() : OptionalLong.of(next);
     }
 

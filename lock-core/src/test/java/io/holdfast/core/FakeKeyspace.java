@@ -2,6 +2,7 @@ package io.holdfast.core;
 
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.Digest;
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
@@ -63,7 +64,7 @@ final class FakeKeyspace implements HostedKeyspace {
     }
 
     @Override
-    public Outcome.KeyspaceReply execute(long leaseTimeNanos, String command) {
+    public Outcome.KeyspaceReply execute(long leaseTimeNanos, String command, Budget budget) {
         String[] words = command.split(" ", -1);
         LockName name = new LockName(words[1]);
         String reply = switch (words[0]) {
@@ -95,7 +96,7 @@ final class FakeKeyspace implements HostedKeyspace {
     private String set(LockName name, String owner, String principal, long deadlineNanos) {
         Optional<KeyspaceLocks.OtherOwner> other = locks.otherOwner(name);
         if (other.isPresent() || keys.containsKey(name.value())) {
-            return "held by " + other.map(KeyspaceLocks.OtherOwner::owner).orElse("a key");
+            return "held by " + other.map(KeyspaceLocks.OtherOwner::name).orElse("a key");
         }
         Optional<String> limit = locks.limitReached(name, principal);
         if (limit.isPresent()) {

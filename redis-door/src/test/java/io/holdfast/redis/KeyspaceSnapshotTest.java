@@ -3,6 +3,7 @@ package io.holdfast.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.redis.keyspace.Keyspace;
 import io.holdfast.redis.keyspace.KeyspaceLimits;
 import java.io.IOException;
@@ -37,9 +38,9 @@ class KeyspaceSnapshotTest {
                 for (int i = 0; i < 20; i++) {
                     nowNanos += random.nextInt(20) * 1_000_000_000L;
                     List<String> command = commands.next();
-                    assertThat(restored.execute(nowNanos, command))
+                    assertThat(restored.execute(nowNanos, command, Budget.strict()))
                             .as("seed %d, round %d, %s", seed, round, command)
-                            .isEqualTo(original.execute(nowNanos, command));
+                            .isEqualTo(original.execute(nowNanos, command, Budget.strict()));
                 }
                 assertThat(restored.digest())
                         .as("seed %d, round %d", seed, round)
@@ -58,7 +59,7 @@ class KeyspaceSnapshotTest {
                 "RPUSH list a b",
                 "ZADD zset 1.5 m",
                 "SCRIPT LOAD return")) {
-            keyspace.execute(0, List.of(command.split(" ", -1)));
+            keyspace.execute(0, List.of(command.split(" ", -1)), Budget.strict());
         }
         Map<String, String> records = new TreeMap<>();
         keyspace.takeChanges().forEach((id, record) -> records.put(id, record.orElseThrow()));
@@ -93,7 +94,7 @@ class KeyspaceSnapshotTest {
     private static Keyspace restore(TokenCounter tokens, Map<String, String> records) {
         Keyspace keyspace = new Keyspace(LIMITS, tokens);
         records.forEach(keyspace::load);
-        keyspace.finishLoading();
+
         return keyspace;
     }
 }

@@ -2,6 +2,7 @@ package io.holdfast.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.redis.keyspace.Keyspace;
 import io.holdfast.redis.keyspace.KeyspaceLimits;
 import io.holdfast.redis.server.InMemoryCommands;
@@ -62,7 +63,8 @@ class RedisComparisonTest {
                 boolean equal = true;
                 for (int i = 1; i < commands.size(); i++) {
                     RedisReply expected = connection.readReply();
-                    RedisReply actual = keyspace.execute(0, commands.get(i)).reply();
+                    RedisReply actual = keyspace.execute(0, commands.get(i), Budget.strict())
+                            .reply();
                     if (sequences == 1) {
                         System.out.println(commands.get(i) + "\n  " + expected + "\n  " + actual);
                     }
@@ -169,7 +171,8 @@ class RedisComparisonTest {
                 List<String> command = List.of("eval", line, "1", "key", "argument", "2");
                 connection.send(List.of(command));
                 RedisReply expected = connection.readReply();
-                RedisReply actual = keyspace.execute(0, command).reply();
+                RedisReply actual =
+                        keyspace.execute(0, command, Budget.strict()).reply();
                 if (!same(expected, actual)) {
                     differences.add(line + "\n  Redis:    " + expected + "\n  Holdfast: " + actual);
                 }

@@ -226,6 +226,12 @@ public sealed interface Outcome {
     }
 
     /**
+     * The command was not executed, because earlier commands have used the budget of its log entry. The leader puts it
+     * into a later entry, so no client sees this outcome.
+     */
+    record Deferred() implements Outcome {}
+
+    /**
      * The command needs a higher feature level; nothing changed. The level is raised when all nodes have a version that supports it.
      *
      * @param needed the level that the command needs

@@ -4,6 +4,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.LockName;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 
 /**
@@ -17,9 +18,35 @@ public interface HostedKeyspace {
      *
      * @param leaseTimeNanos the lease time, not less than that of the previous command
      * @param command the encoded command
-     * @return the encoded reply and messages
+     * @param budget must be charged before any work or allocation that a client can make large
+     * @return the encoded reply and messages; an error of the protocol if the budget does not suffice, and nothing has
+     *     changed then
      */
-    Outcome.KeyspaceReply execute(long leaseTimeNanos, String command);
+    Outcome.KeyspaceReply execute(long leaseTimeNanos, String command, Budget budget);
+
+    /**
+     * Tells whether a command looks like the renewal or release of a lock by its holder. Such commands have priority
+     * under overload. Changes nothing, and takes little time.
+     *
+     * @param command the encoded command
+     * @return whether it does
+     */
+    default boolean isFromHolder(String command) {
+        return false;
+    }
+
+    /** {@return the next lease time at which {@link #expireDue} has work, in ns; empty if nothing expires} */
+    default OptionalLong nextDeadlineNanos() {
+        return OptionalLong.empty();
+    }
+
+    /**
+     * Removes a limited number of keys whose time is over, also those that are no locks. Called at the start of each
+     * log entry, from {@link io.holdfast.core.model.FeatureLevel#STRICT_KEYS} on.
+     *
+     * @param leaseTimeNanos the lease time of the entry
+     */
+    default void expireDue(long leaseTimeNanos) {}
 
     /**
      * Deletes a key, because the lock table has ended its hold: the lease expired, or an operator revoked it. Does nothing if the key does not exist. Must not call {@link KeyspaceLocks}.

@@ -17,10 +17,18 @@ public interface KeyspaceLocks {
     /**
      * Another client that holds a lock or waits for it, so that the key cannot be created.
      *
-     * @param owner the name of that client
+     * @param owner that client; empty if a lock-delay keeps the lock
      * @param remainingNanos the rest of its lease, in ns
      */
-    record OtherOwner(String owner, long remainingNanos) {}
+    record OtherOwner(Optional<LeaseOwner> owner, long remainingNanos) {
+        /** {@return the id of the client, or {@code lock-delay}} */
+        public String name() {
+            return owner.map(LeaseOwner::toString).orElse("lock-delay");
+        }
+    }
+
+    /** {@return the feature level of the store} */
+    int featureLevel();
 
     /**
      * Checks whether another client uses a lock. A hold of this keyspace does not count.

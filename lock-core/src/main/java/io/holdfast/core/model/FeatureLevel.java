@@ -20,5 +20,14 @@ public final class FeatureLevel {
     /** The first level at which a cluster has an id, which its nodes check. */
     public static final int CLUSTER_ID = 5;
 
+    /** From this feature level on, the commands of keyspaces have a budget of work and bytes. */
+    public static final int BUDGETS = 5;
+
+    /**
+     * From this feature level on, a Redis key that gets another value has a new token, commands on several keys are
+     * atomic, channels need permissions, and all keys expire without a command.
+     */
+    public static final int STRICT_KEYS = 5;
+
     private FeatureLevel() {}
 }

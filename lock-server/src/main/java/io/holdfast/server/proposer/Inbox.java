@@ -5,6 +5,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The operations that wait for the next log entry, in the order of their arrival. Renewals come first, so that holders keep their leases under overload. Not thread safe.
@@ -13,7 +15,10 @@ final class Inbox {
     private final ProposerConfig config;
     private final Deque<PendingOperation> renewals = new ArrayDeque<>();
     private final Deque<PendingOperation> others = new ArrayDeque<>();
+    private final KeyspaceQueue onKeyspaces = new KeyspaceQueue();
     private final BatchDelay delay = new BatchDelay();
+    private long batchBytes;
+    private boolean isKeyspacesTurn;
 
     Inbox(ProposerConfig config) {
         this.config = config;
@@ -24,11 +29,18 @@ final class Inbox {
     }
 
     private int size() {
-        return renewals.size() + others.size();
+        return renewals.size() + others.size() + onKeyspaces.size();
     }
 
-    /** Adds an operation, unless the queue is full. Renewals have a queue of their own. */
+    /** Adds an operation, unless the queue is full. Renewals and keyspace commands have their own queues. */
     boolean offer(PendingOperation pending) {
+        if (pending instanceof PendingOperation.Write write && write.command() instanceof Command.OnKeyspace) {
+            boolean hasRoom = onKeyspaces.size() < config.maxQueuedCommands();
+            if (hasRoom) {
+                onKeyspaces.add(write);
+            }
+            return hasRoom;
+        }
         Deque<PendingOperation> queue = isRenewal(pending) ? renewals : others;
         return queue.size() < config.maxQueuedCommands() && queue.offer(pending);
     }
@@ -57,31 +69,50 @@ final class Inbox {
     List<PendingOperation> takeBatch() {
         delay.entryStarted(size());
         List<PendingOperation> batch = new ArrayList<>(Math.min(config.maxEntryCommands(), size()));
-        long bytes = takeFrom(renewals, batch, 0);
-        takeFrom(others, batch, bytes);
-        return batch;
+        batchBytes = 0;
+        while (addIfItFits(renewals.peek(), batch)) {
+            renewals.remove();
+        }
+        // Both kinds take turns, so that neither can fill all entries.
+        onKeyspaces.startEntry();
+        isKeyspacesTurn = !isKeyspacesTurn;
+        for (boolean turn = isKeyspacesTurn; ; turn = !turn) {
+            PendingOperation onKeyspace = onKeyspaces.peek();
+            boolean isOnKeyspace = onKeyspace != null && (turn || others.isEmpty());
+            if (!addIfItFits(isOnKeyspace ? onKeyspace : others.peek(), batch)) {
+                return batch;
+            }
+            if (isOnKeyspace) {
+                onKeyspaces.remove();
+            } else {
+                others.remove();
+            }
+        }
+    }
+
+    /** See {@link KeyspaceQueue#entryApplied}. */
+    void entryApplied(List<PendingOperation.Write> deferred, Predicate<Command.OnKeyspace> isFromHolder) {
+        onKeyspaces.entryApplied(deferred, isFromHolder);
     }
 
     List<PendingOperation> takeAll() {
         List<PendingOperation> all = new ArrayList<>(renewals);
         all.addAll(others);
+        onKeyspaces.drainTo(all);
         renewals.clear();
         others.clear();
         return all;
     }
 
-    private long takeFrom(Deque<PendingOperation> queue, List<PendingOperation> batch, long bytesBefore) {
-        long bytes = bytesBefore;
-        for (PendingOperation next = queue.peek(); next != null; next = queue.peek()) {
-            int size = next instanceof PendingOperation.Write write ? write.bytes() : 0;
-            boolean fits = batch.size() < config.maxEntryCommands() && bytes + size <= config.maxEntryBytes();
-            if (!fits && !batch.isEmpty()) {
-                break;
-            }
-            batch.add(queue.remove());
-            bytes += size;
+    private boolean addIfItFits(@Nullable PendingOperation next, List<PendingOperation> batch) {
+        int size = next instanceof PendingOperation.Write write ? write.bytes() : 0;
+        boolean fits = batch.size() < config.maxEntryCommands() && batchBytes + size <= config.maxEntryBytes();
+        if (next == null || (!fits && !batch.isEmpty())) {
+            return false;
         }
-        return bytes;
+        batch.add(next);
+        batchBytes += size;
+        return true;
     }
 
     private static boolean isRenewal(PendingOperation pending) {

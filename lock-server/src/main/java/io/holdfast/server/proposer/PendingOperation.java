@@ -19,9 +19,10 @@ sealed interface PendingOperation {
      * @param command the command
      * @param bytes its size in a log entry
      * @param block how long an acquire that is queued waits for the lock before it is answered
+     * @param client stands for the sender of a keyspace command; the commands of one sender keep their order
      * @param answer receives the outcome
      */
-    record Write(Command command, int bytes, Duration block, CompletableFuture<Answer<Outcome>> answer)
+    record Write(Command command, int bytes, Duration block, Object client, CompletableFuture<Answer<Outcome>> answer)
             implements PendingOperation {
         /** {@return whether this is an acquire that can wait in the queue} */
         boolean canWait() {

@@ -127,12 +127,17 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     @Override
     public CompletionStage<Answer<Outcome>> submit(Command command) {
-        return enqueue(command, Duration.ZERO);
+        return enqueue(command, Duration.ZERO, this);
+    }
+
+    @Override
+    public CompletionStage<Answer<Outcome>> submit(Command.OnKeyspace command, Object client) {
+        return enqueue(command, Duration.ZERO, client);
     }
 
     @Override
     public CompletionStage<Answer<Outcome>> ask(Command.Once acquire, Duration block) {
-        return enqueue(acquire, block);
+        return enqueue(acquire, block, this);
     }
 
     @Override
@@ -152,7 +157,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         return replica.ageMillis();
     }
 
-    private CompletionStage<Answer<Outcome>> enqueue(Command command, Duration block) {
+    private CompletionStage<Answer<Outcome>> enqueue(Command command, Duration block, Object client) {
         // A member with an older version would stop at a command that it does not know.
         Level now = level;
         int needed = command.featureLevel();
@@ -160,8 +165,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             return CompletableFuture.completedFuture(new Answer<>(
                     new Outcome.FeatureLevelTooLow(needed, now.value), now.appliedIndex, now.leaseTimeNanos));
         }
-        PendingOperation.Write write =
-                new PendingOperation.Write(command, EntryCodec.sizeOf(command), block, new CompletableFuture<>());
+        PendingOperation.Write write = new PendingOperation.Write(
+                command, EntryCodec.sizeOf(command), block, client, new CompletableFuture<>());
         enqueue(write);
         return write.answer();
     }
@@ -346,6 +351,11 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         try {
             nextDeadlineNanos = table.nextDeadlineNanos();
             isLeader = clock != null;
+            // Before the entry ends, because its end starts the next one.
+            if (inFlight != null && inFlight.proposalId == entry.proposalId()) {
+                inbox.entryApplied(
+                        inFlight.isOverdue ? List.of() : deferred(inFlight.batch, applied), table::isFromHolder);
+            }
             own = takeInFlight(entry.proposalId());
         } finally {
             lock.unlock();
@@ -365,6 +375,18 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         }
     }
 
+    /** {@return the commands of an entry that were not executed, because its budget was used up} */
+    private static List<PendingOperation.Write> deferred(List<PendingOperation> batch, Applied applied) {
+        List<PendingOperation.Write> deferred = new ArrayList<>();
+        Iterator<Outcome> outcomes = applied.outcomes().iterator();
+        for (PendingOperation pending : batch) {
+            if (pending instanceof PendingOperation.Write write && outcomes.next() instanceof Outcome.Deferred) {
+                deferred.add(write);
+            }
+        }
+        return deferred;
+    }
+
     /** Tells the inbox how many callers get an answer now and may send their next request. A client that was granted a lock after a wait is one of them, and one that was queued is not. */
     private void expect(int callers) {
         lock.lock();
@@ -377,7 +399,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         }
     }
 
-    /** Gives each operation its outcome. An acquire that was queued and can wait is answered later. */
+    /** Gives each operation its outcome. A deferred command, and an acquire that can wait, are answered later. */
     private void answer(List<PendingOperation> batch, Applied applied, LockTable table, List<Runnable> deliveries) {
         Iterator<Outcome> outcomes = applied.outcomes().iterator();
         for (PendingOperation pending : batch) {
@@ -387,7 +409,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                     Answer<Outcome> answer = new Answer<>(outcomes.next(), table.appliedIndex(), table.clockNanos());
                     if (answer.value() instanceof Outcome.Queued && write.canWait()) {
                         waiting.add(write, answer);
-                    } else {
+                    } else if (!(answer.value() instanceof Outcome.Deferred)) {
                         deliveries.add(() -> write.answer().complete(answer));
                     }
                 }

@@ -23,6 +23,18 @@ public interface ReplicatedStore {
     CompletionStage<Answer<Outcome>> submit(Command command);
 
     /**
+     * Executes a command of a keyspace. The commands of one client are executed in the order of the calls. Under
+     * overload, clients take turns.
+     *
+     * @param command the command
+     * @param client stands for the connection that has sent it
+     * @return as with {@link #submit(Command)}
+     */
+    default CompletionStage<Answer<Outcome>> submit(Command.OnKeyspace command, Object client) {
+        return submit(command);
+    }
+
+    /**
      * Executes an acquire and, if it is queued, waits for the lock.
      *
      * @param acquire a {@link Command.Acquire} or a {@link Command.AcquireAll}

@@ -1,5 +1,6 @@
 package io.holdfast.server.redis;
 
+import io.holdfast.redis.keyspace.HolderCommands;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.server.CommandSubmitter;
 import io.holdfast.redis.value.RedisReply;
@@ -25,6 +26,7 @@ final class RedisClient implements CommandSubmitter {
     private final AccessControl access;
     private final Optional<String> password;
     private final SocketAddress address;
+    private final RedisEndpoint endpoint;
     private final OrderedCommands commands;
 
     /** The access token that the client has sent; null if it has sent none. */
@@ -37,11 +39,18 @@ final class RedisClient implements CommandSubmitter {
      *
      * @param password a client that sends it can use all keys; empty if there is none
      */
-    RedisClient(AccessControl access, Optional<String> password, SocketAddress address, OrderedCommands commands) {
+    RedisClient(
+            AccessControl access,
+            Optional<String> password,
+            SocketAddress address,
+            RedisEndpoint endpoint,
+            int maxCommandBytes) {
+        this.endpoint = endpoint;
         this.access = access;
         this.password = password;
         this.address = address;
-        this.commands = commands;
+        this.commands =
+                new OrderedCommands(command -> endpoint.executeHere(command, this), endpoint::execute, maxCommandBytes);
     }
 
     private Optional<Caller> caller() {
@@ -79,6 +88,18 @@ final class RedisClient implements CommandSubmitter {
         return Login.REFUSED;
     }
 
+    @Override
+    public boolean canSubscribe(String channel) {
+        return caller().filter(it ->
+                        it.isAdministrator() || ReplicatedKeyspace.canSubscribe(channel, it.prefixes(Permission.READ)))
+                .isPresent();
+    }
+
+    @Override
+    public boolean hasCaughtUp() {
+        return endpoint.hasCaughtUp();
+    }
+
     private String host() {
         return address instanceof InetSocketAddress client ? client.getAddress().getHostAddress() : "";
     }
@@ -97,7 +118,11 @@ final class RedisClient implements CommandSubmitter {
         }
         Caller known = caller.get();
         try {
-            access.limits().countRequest(() -> known.name().isEmpty() ? host() : known.name());
+            if (access.limits().limitsRequests()
+                    && !HolderCommands.renewsOrReleases(command)
+                    && !endpoint.isFromHolder(command)) {
+                access.limits().countRequest(() -> known.name().isEmpty() ? host() : known.name());
+            }
         } catch (ApiException e) {
             return CompletableFuture.completedFuture(new RedisReply.ErrorReply("ERR " + e.getMessage()));
         }

@@ -12,16 +12,20 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
+import io.holdfast.server.grpc.access.ConnectionBuffers;
 import io.holdfast.server.grpc.convert.ApiException;
 import io.holdfast.server.grpc.convert.ResponseMapper;
 import io.holdfast.server.grpc.leader.LeaderRouter;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.ReplicatedStore;
-import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.v1.ErrorReason;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Executes the commands of Redis clients on the leader, in their order.
@@ -39,6 +43,10 @@ public final class RedisEndpoint implements BindableService {
             .setFullMethodName(MethodDescriptor.generateFullMethodName(SERVICE, "Execute"))
             .build();
 
+    /** The limit for the replies to forwarded commands, which wait until the last command of their call has run. */
+    private static final long MAX_COLLECTED_BYTES = 16L << 20;
+
+    private final ConnectionBuffers collected = new ConnectionBuffers(MAX_COLLECTED_BYTES);
     private final ReplicatedStore store;
     private final LeaderRouter router;
 
@@ -55,14 +63,27 @@ public final class RedisEndpoint implements BindableService {
     }
 
     /**
-     * Executes a command if this node leads. Commands are executed in the order of the calls.
+     * Executes a command if this node leads. The commands of one client are executed in the order of the calls.
      *
      * @param command the command as {@link ReplicatedKeyspace#encode} returns it
+     * @param client stands for the connection
      * @return its encoded reply; or a {@link NoAnswerException}
      */
-    CompletionStage<String> executeHere(String command) {
-        return store.submit(new Command.OnKeyspace(ReplicatedKeyspace.TYPE.id(), command))
+    CompletionStage<String> executeHere(String command, Object client) {
+        return store.submit(new Command.OnKeyspace(ReplicatedKeyspace.TYPE.id(), command), client)
                 .thenApply(answer -> reply(answer.value()));
+    }
+
+    /** {@return whether a command renews or releases a lock, as far as the state of this node shows} */
+    boolean isFromHolder(List<String> command) {
+        Command.OnKeyspace encoded =
+                new Command.OnKeyspace(ReplicatedKeyspace.TYPE.id(), ReplicatedKeyspace.encode(command));
+        return store.readStale(table -> table.isFromHolder(encoded)).value();
+    }
+
+    /** {@return whether this node has been up to date since its start} */
+    boolean hasCaughtUp() {
+        return store.staleMillis().isPresent();
     }
 
     /**
@@ -92,30 +113,46 @@ public final class RedisEndpoint implements BindableService {
 
     private void route(ListValue request, StreamObserver<ListValue> out) {
         router.route(EXECUTE, request, out, () -> {
-            List<Command> commands = commands(request);
+            List<Command.OnKeyspace> commands = commands(request);
             return LeaderRouter.Operation.write(() -> submit(commands));
         });
     }
 
-    private static List<Command> commands(ListValue request) {
+    private static List<Command.OnKeyspace> commands(ListValue request) {
         try {
             return strings(request).stream()
-                    .<Command>map(it -> new Command.OnKeyspace(ReplicatedKeyspace.TYPE.id(), it))
+                    .map(it -> new Command.OnKeyspace(ReplicatedKeyspace.TYPE.id(), it))
                     .toList();
         } catch (IllegalArgumentException e) {
             throw ApiException.because(ErrorReason.INVALID_FIELD, "invalid Redis command: " + e.getMessage());
         }
     }
 
-    private CompletionStage<ListValue> submit(List<Command> commands) {
-        List<CompletableFuture<Answer<Outcome>>> answers = commands.stream()
-                .map(it -> store.submit(it).toCompletableFuture())
+    private CompletionStage<ListValue> submit(List<Command.OnKeyspace> commands) {
+        // A connection has one call under way, so the call stands for the client.
+        AtomicReferenceArray<@Nullable Outcome> outcomes = new AtomicReferenceArray<>(commands.size());
+        AtomicBoolean isDropped = new AtomicBoolean();
+        ConnectionBuffers.Account account = collected.open(() -> {
+            isDropped.set(true);
+            IntStream.range(0, outcomes.length()).forEach(i -> outcomes.set(i, null));
+        });
+        List<CompletableFuture<Void>> answers = IntStream.range(0, commands.size())
+                .mapToObj(i -> store.submit(commands.get(i), account)
+                        .thenAccept(answer -> {
+                            account.add(
+                                    answer.value() instanceof Outcome.KeyspaceReply it
+                                            ? it.reply().length()
+                                            : 0);
+                            outcomes.set(i, isDropped.get() ? null : answer.value());
+                        })
+                        .toCompletableFuture())
                 .toList();
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .handle((done, failure) -> {
+                    account.close();
                     if (failure == null) {
-                        return list(answers.stream()
-                                .map(it -> reply(it.resultNow().value()))
+                        return list(IntStream.range(0, outcomes.length())
+                                .mapToObj(i -> reply(outcomes.get(i)))
                                 .toList());
                     }
                     // The router repeats a request that had no effect. That must be true for each command.
@@ -136,7 +173,12 @@ public final class RedisEndpoint implements BindableService {
                 && failure.why().isDefinite();
     }
 
-    private static String reply(Outcome outcome) {
+    private static String reply(@Nullable Outcome outcome) {
+        if (outcome == null) {
+            throw new NoAnswerException(
+                    NoAnswerException.Why.OUTCOME_UNKNOWN,
+                    "the replies to forwarded commands have more than " + MAX_COLLECTED_BYTES + " bytes");
+        }
         if (outcome instanceof Outcome.KeyspaceReply reply) {
             return reply.reply();
         }

@@ -5,6 +5,7 @@ import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.redis.keyspace.Keyspace.PublishedMessage;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
+import io.holdfast.redis.server.BufferAccount;
 import io.holdfast.redis.server.LimitListener;
 import io.holdfast.redis.server.RedisDoor;
 import io.holdfast.redis.server.Subscriptions;
@@ -13,8 +14,10 @@ import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.grpc.access.AccessControl;
 import io.holdfast.server.grpc.access.ClientLimits;
+import io.holdfast.server.grpc.access.ConnectionBuffers;
 import io.holdfast.server.grpc.access.LimitedServerChannel;
 import io.holdfast.server.grpc.access.PortCounts;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -22,6 +25,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** The port of a node for Redis clients, if its configuration has one. Tells the clients of this node about published messages and released locks. */
@@ -29,7 +37,19 @@ public final class RedisPort implements AutoCloseable {
     /** What a log entry needs besides a command. */
     private static final int ENTRY_OVERHEAD = 1 << 10;
 
+    /** The most bytes of messages that wait to be sent. Above, all subscribers are disconnected. */
+    private static final long MAX_UNSENT_BYTES = 16L << 20;
+
+    private static final int MESSAGE_BYTES = 64;
+
     private final Subscriptions subscriptions = new Subscriptions();
+
+    /** Sends messages, because subscribers and their patterns must not delay the thread that applies entries. */
+    private final ExecutorService publisher = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().name("holdfast-redis-messages").daemon().factory());
+
+    private final AtomicLong unsentBytes = new AtomicLong();
+    private final AtomicBoolean isOverrun = new AtomicBoolean();
     private volatile @Nullable RedisDoor door;
 
     /**
@@ -60,17 +80,31 @@ public final class RedisPort implements AutoCloseable {
                                 maxBytes,
                                 config.get(ConfigKeys.REDIS_MAX_COMMAND_BYTES).intValue()),
                         RedisDoor.USUAL_TIMEOUT,
-                        new LimitCounter(access.limits().counts(ClientLimits.Port.REDIS)),
+                        new LimitCounter(
+                                access.limits().counts(ClientLimits.Port.REDIS),
+                                new ConnectionBuffers(ConnectionBuffers.MAX_BYTES)),
                         tls),
-                client -> new RedisClient(
-                        access,
-                        password,
-                        client,
-                        new OrderedCommands(endpoint::executeHere, endpoint::execute, maxBytes)),
+                client -> new RedisClient(access, password, client, endpoint, maxBytes),
                 subscriptions);
     }
 
-    private record LimitCounter(PortCounts counts) implements LimitListener {
+    private record LimitCounter(PortCounts counts, ConnectionBuffers buffers) implements LimitListener {
+        @Override
+        public BufferAccount openAccount(Channel client) {
+            ConnectionBuffers.Account account = buffers.open(client, counts);
+            return new BufferAccount() {
+                @Override
+                public void add(long bytes) {
+                    account.add(bytes);
+                }
+
+                @Override
+                public boolean isScarce() {
+                    return buffers.isScarce();
+                }
+            };
+        }
+
         @Override
         public void tooLarge() {
             counts.tooLarge().increment();
@@ -94,11 +128,10 @@ public final class RedisPort implements AutoCloseable {
     /** Sends the messages that a log entry has published to their subscribers, and wakes the clients that wait for a lock that it has released. */
     public void onApplied(Applied applied) {
         for (Outcome outcome : applied.outcomes()) {
-            if (outcome instanceof Outcome.KeyspaceReply reply) {
-                for (String encoded : reply.messages()) {
-                    PublishedMessage message = ReplicatedKeyspace.decodeMessage(encoded);
-                    subscriptions.publish(message.channel(), message.text());
-                }
+            if (outcome instanceof Outcome.KeyspaceReply reply
+                    && !reply.messages().isEmpty()
+                    && subscriptions.hasSubscribers()) {
+                publishLater(reply.messages());
             }
         }
         if (subscriptions.hasLockWaits()) {
@@ -110,6 +143,37 @@ public final class RedisPort implements AutoCloseable {
         }
     }
 
+    private void publishLater(List<String> messages) {
+        long bytes =
+                messages.stream().mapToLong(it -> MESSAGE_BYTES + it.length()).sum();
+        if (unsentBytes.get() + bytes > MAX_UNSENT_BYTES) {
+            if (!isOverrun.getAndSet(true)) {
+                subscriptions.messagesLost();
+                onPublisher(() -> {
+                    isOverrun.set(false);
+                    subscriptions.messagesLost(); // also those that have subscribed meanwhile
+                });
+            }
+            return;
+        }
+        unsentBytes.addAndGet(bytes);
+        onPublisher(() -> {
+            for (int i = 0; i < messages.size() && !isOverrun.get(); i++) {
+                PublishedMessage message = ReplicatedKeyspace.decodeMessage(messages.get(i));
+                subscriptions.publish(message.channel(), message.text());
+            }
+            unsentBytes.addAndGet(-bytes);
+        });
+    }
+
+    private void onPublisher(Runnable task) {
+        try {
+            publisher.execute(task);
+        } catch (RejectedExecutionException e) {
+            // The port is closed, so nobody waits for messages.
+        }
+    }
+
     /** Ends all subscriptions, because the node continues from a snapshot and has skipped log entries. */
     public void onReplaced() {
         subscriptions.messagesLost();
@@ -117,6 +181,7 @@ public final class RedisPort implements AutoCloseable {
 
     @Override
     public void close() {
+        publisher.shutdownNow();
         RedisDoor opened = door;
         if (opened != null) {
             opened.close();

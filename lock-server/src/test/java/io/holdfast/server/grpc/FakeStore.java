@@ -123,7 +123,7 @@ public final class FakeStore implements ReplicatedStore {
         return new Answer<>(query.apply(table), table.appliedIndex(), table.clockNanos());
     }
 
-    synchronized void wasCurrent(OptionalLong millisAgo) {
+    public synchronized void wasCurrent(OptionalLong millisAgo) {
         ageMillis = millisAgo;
     }
 

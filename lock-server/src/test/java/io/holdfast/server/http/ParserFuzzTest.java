@@ -3,6 +3,7 @@ package io.holdfast.server.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.protocol.DurationText;
 import io.holdfast.redis.script.LuaScript;
 import io.holdfast.redis.script.ScriptRefusedException;
@@ -118,7 +119,8 @@ class ParserFuzzTest {
                                 command -> command.size() % 2 == 0
                                         ? new RedisReply.Bulk(command.getLast())
                                         : new RedisReply.ErrorReply("ERR unknown command"),
-                                MAX_STEPS);
+                                MAX_STEPS,
+                                Budget.strict());
                     } catch (ScriptRefusedException e) {
                         // The client gets its message.
                     }

@@ -11,6 +11,7 @@ import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
+import io.holdfast.server.grpc.principal.NodeKeyspaces;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
 import java.time.Duration;
@@ -29,7 +30,7 @@ final class Bench implements EntryLog, Replica {
 
     private record Planned(long atNanos, Runnable action) {}
 
-    final LockTable table = new LockTable(Limits.DEFAULT);
+    final LockTable table = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
     final List<Entry> log = new ArrayList<>();
     final List<CompletableFuture<Fate>> fates = new ArrayList<>();
     final Proposer proposer;

@@ -54,6 +54,7 @@ final class HashCommands {
         CommandTable.add(
                 commands, "hvals", 2, Kind.READ, (keyspace, arguments) -> list(keyspace, arguments, Map::values));
         CommandTable.add(commands, "hgetall", 2, Kind.READ, (keyspace, arguments) -> {
+            keyspace.chargeElements(2L * fields(keyspace, arguments).size());
             List<RedisReply> items = new ArrayList<>();
             fields(keyspace, arguments).forEach((field, value) -> {
                 items.add(new RedisReply.Bulk(field));
@@ -103,6 +104,7 @@ final class HashCommands {
 
     private static RedisReply list(
             Keyspace keyspace, List<String> arguments, Function<Map<String, String>, Collection<String>> part) {
+        keyspace.chargeElements(fields(keyspace, arguments).size());
         return RedisReply.strings(part.apply(fields(keyspace, arguments)));
     }
 

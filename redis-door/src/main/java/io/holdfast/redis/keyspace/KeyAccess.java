@@ -2,6 +2,7 @@ package io.holdfast.redis.keyspace;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The sender of a command, and the keys that this client can use.
@@ -35,6 +36,23 @@ record KeyAccess(List<String> readable, List<String> writable, String principal)
     /** {@return the command without the prefix} */
     static List<String> removeFrom(List<String> command) {
         return command.getFirst().equals(PREFIX_COMMAND) ? command.subList(PREFIX_WORDS, command.size()) : command;
+    }
+
+    /**
+     * Checks the permission for a channel. Lock libraries name a channel after its lock, such as {@code
+     * redisson_lock__channel:{orders/42}}, so the name of the lock can also follow the first brace or colon.
+     */
+    boolean canUseChannel(String channel, boolean isPublishing) {
+        return canUse(channel, isPublishing)
+                || canUse(channel.substring(channel.indexOf('{') + 1), isPublishing)
+                || canUse(channel.substring(channel.indexOf(':') + 1), isPublishing);
+    }
+
+    /** {@return the bytes that one check compares at most, with a share for each prefix} */
+    long bytesPerCheck() {
+        return Stream.concat(readable.stream(), writable.stream())
+                .mapToLong(prefix -> 8 + prefix.length())
+                .sum();
     }
 
     boolean canUse(String name, boolean isChange) {

@@ -59,6 +59,7 @@ final class KeyCommands {
     }
 
     private static RedisReply delete(Keyspace keyspace, List<String> arguments) {
+        keyspace.checkAll(arguments, 1, false);
         return count(arguments, keyspace::delete);
     }
 
@@ -123,7 +124,7 @@ final class KeyCommands {
     private static RedisReply keys(Keyspace keyspace, List<String> arguments) {
         TreeSet<String> found = new TreeSet<>();
         for (StoredKey key : keyspace.keysFrom(0)) {
-            if (GlobPattern.matches(arguments.get(1), key.name)) {
+            if (GlobPattern.matches(arguments.get(1), key.name, keyspace.budget())) {
                 found.add(key.name);
                 if (found.size() > keyspace.limits.maxKeysReply()) {
                     throw new CommandException("ERR more than " + keyspace.limits.maxKeysReply()
@@ -172,7 +173,8 @@ final class KeyCommands {
                 next = key.token;
                 break;
             }
-            if (GlobPattern.matches(pattern, key.name) && (type.isEmpty() || type.equals(key.value.type()))) {
+            if (GlobPattern.matches(pattern, key.name, keyspace.budget())
+                    && (type.isEmpty() || type.equals(key.value.type()))) {
                 found.add(key.name);
             }
         }

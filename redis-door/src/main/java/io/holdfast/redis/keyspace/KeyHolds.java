@@ -1,5 +1,6 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.core.model.FeatureLevel;
 import java.util.Optional;
 
 /** The lock table as a keyspace sees it: each key is a hold of the lock with the same name. */
@@ -24,6 +25,26 @@ public interface KeyHolds {
      */
     default Optional<String> limitReached(String name, String principal) {
         return Optional.empty();
+    }
+
+    /**
+     * Returns a name for the other client that holds a lock, from which its secret id cannot be derived.
+     *
+     * @param name the name of the lock
+     * @return the pseudonym
+     */
+    default String hiddenOwner(String name) {
+        return "hidden";
+    }
+
+    /** {@return the feature level of the store} */
+    default int featureLevel() {
+        return FeatureLevel.NEWEST;
+    }
+
+    /** {@return the bytes by which the store can still grow} */
+    default long freeBytes() {
+        return Long.MAX_VALUE;
     }
 
     /** {@return a fencing token, greater than all before} */

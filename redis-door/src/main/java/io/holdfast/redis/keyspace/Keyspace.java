@@ -1,13 +1,16 @@
 package io.holdfast.redis.keyspace;
 
 import io.holdfast.core.history.Digest;
+import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.keyspace.OverBudgetException;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.keyspace.StoredValue.Text;
+import io.holdfast.redis.script.CommandCaller;
 import io.holdfast.redis.script.LuaScript;
 import io.holdfast.redis.script.ScriptRefusedException;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -31,6 +34,19 @@ public final class Keyspace {
     static final String LIMIT_REACHED = "limit reached: ";
     static final String SCRIPT_REFUSED = "ERR script refused, nothing was changed: ";
 
+    static final String STORE_FULL = "OOM " + LIMIT_REACHED;
+    static final String COMMAND_REFUSED = "ERR command refused, nothing was changed: ";
+
+    /** The heap for one element in the copy of a value, and in a reply. */
+    private static final int ELEMENT_COPY_BYTES = 48;
+
+    private static final int ELEMENT_REPLY_BYTES = 24;
+
+    /** The units of work for changing a key, including its hold and its events. */
+    private static final int WORK_PER_CHANGE = 100;
+
+    private static final String NO_PERMISSION = "NOPERM this user has no permissions to ";
+
     /** Most keys that one command removes because they are due. Other due keys count as missing. */
     private static final int EXPIRY_BATCH = 1_000;
 
@@ -39,7 +55,6 @@ public final class Keyspace {
     /** How the ids of snapshot records begin. */
     private static final String KEY_RECORD = "key:";
 
-    private static final String SCRIPT_RECORD = "script:";
     private static final String REVISION_RECORD = "revision";
 
     final KeyspaceLimits limits;
@@ -49,27 +64,39 @@ public final class Keyspace {
 
     private final TreeMap<Long, StoredKey> byToken = new TreeMap<>();
     private final TreeSet<StoredKey> byDeadline = new TreeSet<>();
-    /** Scripts by their hash, the oldest first. */
-    private final Map<String, LoadedScript> scripts = new LinkedHashMap<>();
 
     /** Ids of the snapshot records of scripts and of the revision that have changed since {@link #takeChanges}. */
     private final Set<String> dirty = new LinkedHashSet<>();
+
+    final LoadedScripts scripts = new LoadedScripts(dirty::add);
+    private final MissingKeyWatches watches = new MissingKeyWatches(dirty::add);
 
     /** Keys that have changed since then, and whether the snapshot contains them. A key that was created and deleted meanwhile is not listed. */
     private final Map<String, Boolean> dirtyKeys = new LinkedHashMap<>();
 
     private long revision;
     private long usedBytes;
+    private long keyHeapBytes;
     private long nowMillis;
 
     /** Keys as they were before the running request; null if they did not exist. */
     private Map<String, @Nullable StoredKey> before = new TreeMap<>();
+
+    /** While a script runs, {@link #before} is that of the script, and this is that of the request. */
+    private Map<String, @Nullable StoredKey> outer = new TreeMap<>();
 
     /** Keys that the running command has changed. */
     private final List<String> changed = new ArrayList<>();
 
     private final List<PublishedMessage> messages = new ArrayList<>();
     private boolean inScript;
+    private boolean inTransaction;
+
+    /** Whether the running command cannot be refused after its first change, so that values need no copy. */
+    private boolean isSureToFit;
+
+    private Budget budget = Budget.strict();
+    private long bytesPerAccessCheck;
 
     /** The client of the running request, and the keys that it can use. */
     private KeyAccess access = KeyAccess.ALL;
@@ -111,22 +138,101 @@ public final class Keyspace {
      *
      * @param leaseTimeNanos the lease time, not less than that of the command before
      * @param command its name and arguments
+     * @param newBudget the budget of the command
      * @return the reply and published messages
      */
-    public Result execute(long leaseTimeNanos, List<String> command) {
-        nowMillis = Math.ceilDiv(leaseTimeNanos, NANOS_PER_MILLI);
+    public Result execute(long leaseTimeNanos, List<String> command, Budget newBudget) {
+        budget = newBudget;
         work = 0;
-        removeDueKeys();
-        reportHolds(); // a waiting client of another protocol gets the lock before this command
+        expireDue(leaseTimeNanos); // a waiting client of another protocol gets the lock before this command
         try {
             access = KeyAccess.of(command);
-            RedisReply reply = run(KeyAccess.removeFrom(command));
+            bytesPerAccessCheck = access.bytesPerCheck();
+            RedisReply reply = runWithinLimits(KeyAccess.removeFrom(command));
             return new Result(reply, List.copyOf(messages));
         } finally {
             reportHolds();
             access = KeyAccess.ALL;
+            inTransaction = false;
             messages.clear();
         }
+    }
+
+    /** Runs a request, and undoes it if it exceeds its budget or a limit. */
+    private RedisReply runWithinLimits(List<String> command) {
+        long freeBytes = Math.max(0, holds.freeBytes());
+        isSureToFit = !hasBudgets() || RequestLimits.isSureToFit(command, keys, freeBytes, bytesPerAccessCheck);
+        try {
+            RedisReply reply = run(command);
+            if (!inTransaction) {
+                chargeReply(reply);
+            }
+            if (budget.isOutputDropped()) {
+                messages.clear();
+                return new RedisReply.ErrorReply(
+                        "ERR the command was executed, but its reply and messages are too large and were dropped");
+            }
+            Optional<String> limit =
+                    hasBudgets() ? RequestLimits.exceededLimit(before, keys, freeBytes) : Optional.empty();
+            return limit.isEmpty() ? reply : undoRequest(limit.get());
+        } catch (OverBudgetException e) {
+            return undoRequest(COMMAND_REFUSED + e.getMessage() + "; send smaller commands");
+        }
+    }
+
+    private RedisReply undoRequest(String error) {
+        undo(0);
+        return new RedisReply.ErrorReply(error);
+    }
+
+    /** Puts back the keys in {@link #before}, and drops all messages but the first ones. */
+    private void undo(int keptMessages) {
+        settleChanges();
+        before.forEach(this::restore);
+        messages.subList(keptMessages, messages.size()).clear();
+    }
+
+    /** Charges a reply that goes to the client. */
+    void chargeReply(RedisReply reply) {
+        budget.chargeOutput(RedisReply.bytes(reply));
+        if (hasBudgets()) {
+            budget.chargeScan(ReplyEncoding.copiedBytes(reply));
+        }
+    }
+
+    /** Advances the time, and removes a limited number of keys that are due. */
+    void expireDue(long leaseTimeNanos) {
+        nowMillis = Math.ceilDiv(leaseTimeNanos, NANOS_PER_MILLI);
+        removeDueKeys();
+        reportHolds();
+    }
+
+    /** {@return the earliest deadline of a key, in ms, or {@link KeyHolds#NO_DEADLINE}} */
+    long nextDeadlineMillis() {
+        return byDeadline.isEmpty() ? KeyHolds.NO_DEADLINE : byDeadline.first().deadlineMillis;
+    }
+
+    /** {@return whether a command looks like the renewal or release of a lock by its holder} */
+    boolean isFromHolder(List<String> request) {
+        List<String> command = KeyAccess.removeFrom(request);
+        return HolderCommands.renewsOrReleases(command)
+                || HolderCommands.namesOwner(command, name -> {
+                    StoredKey key = keys.get(name);
+                    return key == null ? null : key.value;
+                });
+    }
+
+    private boolean hasBudgets() {
+        return holds.featureLevel() >= FeatureLevel.BUDGETS;
+    }
+
+    private boolean hasStrictKeys() {
+        return holds.featureLevel() >= FeatureLevel.STRICT_KEYS;
+    }
+
+    /** {@return an upper estimate of the heap of all keys and scripts, without their holds. The same on every node} */
+    public long heapBytes() {
+        return keyHeapBytes + scripts.heapBytes() + watches.heapBytes();
     }
 
     /** {@return the number of keys, also of those that are due} */
@@ -135,8 +241,6 @@ public final class Keyspace {
     }
 
     // ---- snapshots ----
-
-    private record LoadedScript(long revision, LuaScript script) {}
 
     /**
      * Takes the snapshot records that have changed since the last call, or since the keyspace was created or restored.
@@ -153,7 +257,7 @@ public final class Keyspace {
     }
 
     /**
-     * Adds a snapshot record to a new keyspace. The records come in any order, and {@link #finishLoading} follows them.
+     * Adds a snapshot record to a new keyspace. The records come in any order.
      *
      * @param id the id of the record
      * @param content its content
@@ -165,29 +269,15 @@ public final class Keyspace {
             insert(key);
             dirtyKeys.remove(key.name);
             revision = Math.max(revision, key.revision);
-        } else if (id.startsWith(SCRIPT_RECORD)) {
-            List<String> parts = KeyRecord.split(content);
-            LuaScript script = LuaScript.compile(parts.get(1));
-            scripts.put(script.sha1(), new LoadedScript(Long.parseLong(parts.get(0)), script));
+        } else if (id.startsWith(LoadedScripts.RECORD)) {
+            scripts.restore(content);
+        } else if (id.startsWith(MissingKeyWatches.RECORD)) {
+            watches.restore(id, Long.parseLong(content));
         } else if (id.equals(REVISION_RECORD)) {
             revision = Math.max(revision, Long.parseLong(content));
         } else {
             throw new IllegalArgumentException("unknown record '" + id + "'");
         }
-    }
-
-    /** Ends the loading. The keyspace then gives the same replies as the one that wrote the records. */
-    public void finishLoading() {
-        List<LoadedScript> oldestFirst = scripts.values().stream()
-                .sorted(Comparator.comparingLong(LoadedScript::revision))
-                .toList();
-        scripts.clear();
-        oldestFirst.forEach(script -> scripts.put(script.script().sha1(), script));
-    }
-
-    /** {@return the heap that the keys need} */
-    long bytes() {
-        return usedBytes;
     }
 
     /** {@return the number of records that {@link #takeChanges} would return} */
@@ -201,7 +291,7 @@ public final class Keyspace {
             Stream<String> ofKeys = keys.keySet().stream().sorted().map(name -> KEY_RECORD + name);
             Stream<String> others = Stream.concat(
                     Stream.of(REVISION_RECORD).filter(id -> revision > 0),
-                    scripts.keySet().stream().sorted().map(sha1 -> SCRIPT_RECORD + sha1));
+                    Stream.concat(scripts.recordIds(), watches.recordIds()));
             return Stream.concat(ofKeys, others)
                     .map(id -> Map.entry(id, record(id).orElseThrow()))
                     .iterator();
@@ -215,7 +305,8 @@ public final class Keyspace {
         }
         Digest digest = new Digest().add(revision);
         new TreeMap<>(keys).forEach((name, key) -> digest.add(name).add(KeyRecord.write(key)));
-        scripts.forEach((sha1, script) -> digest.add(sha1).add(script.revision()));
+        scripts.addTo(digest);
+        watches.addTo(digest);
         return digest.value();
     }
 
@@ -227,14 +318,17 @@ public final class Keyspace {
             return Optional.ofNullable(keys.get(id.substring(KEY_RECORD.length())))
                     .map(KeyRecord::write);
         }
-        return Optional.ofNullable(scripts.get(id.substring(SCRIPT_RECORD.length())))
-                .map(loaded -> KeyRecord.join(List.of(
-                        Long.toString(loaded.revision()), loaded.script().source())));
+        return id.startsWith(LoadedScripts.RECORD) ? scripts.record(id) : watches.record(id);
     }
 
     private long nextRevision() {
         dirty.add(REVISION_RECORD);
         return ++revision;
+    }
+
+    /** Makes the rest of the request a transaction, which charges the reply of each of its commands. */
+    void beginTransaction() {
+        inTransaction = true;
     }
 
     /** Runs a command that a client sent, on its own or in a transaction. */
@@ -247,13 +341,20 @@ public final class Keyspace {
         if (!found.accepts(command.size())) {
             return new RedisReply.ErrorReply("ERR wrong number of arguments for '" + name + "' command");
         }
-        if (found.needsMemory() && usedBytes > limits.maxBytes()) {
+        if (found.needsMemory() && !hasBudgets() && usedBytes > limits.maxBytes()) {
             return new RedisReply.ErrorReply(CommandTable.OUT_OF_MEMORY);
         }
         return run(found, command);
     }
 
     private RedisReply run(RedisCommand found, List<String> command) {
+        budget.chargeWork(
+                found.kind() == RedisCommand.Kind.SCRIPT
+                        ? command.size()
+                        : RequestLimits.argumentWork(command, bytesPerAccessCheck));
+        if (found.needsMemory()) {
+            budget.chargeMemory(RequestLimits.argumentBytes(command));
+        }
         isChanging = found.kind() == RedisCommand.Kind.WRITE || found.kind() == RedisCommand.Kind.GROW;
         try {
             return found.handler().run(this, command);
@@ -266,20 +367,33 @@ public final class Keyspace {
 
     /** Runs a script; its changes are undone if Holdfast cannot run it as Redis would. */
     RedisReply runScript(LuaScript script, List<String> keyArguments, List<String> otherArguments) {
-        Map<String, @Nullable StoredKey> outer = new TreeMap<>(before);
+        budget.chargeWork(4L * before.size());
+        outer = before;
         int outerMessages = messages.size();
-        before.clear();
+        before = new TreeMap<>();
         inScript = true;
         try {
-            return script.run(keyArguments, otherArguments, this::runFromScript, limits.maxScriptSteps());
+            return script.run(keyArguments, otherArguments, new ScriptCalls(), limits.maxScriptSteps(), budget);
         } catch (ScriptRefusedException e) {
-            settleChanges();
-            before.forEach(this::restore);
-            messages.subList(outerMessages, messages.size()).clear();
+            undo(outerMessages);
             return new RedisReply.ErrorReply(SCRIPT_REFUSED + e.getMessage());
         } finally {
             inScript = false;
             before.putAll(outer); // the state before the whole request counts
+            outer.clear();
+        }
+    }
+
+    private final class ScriptCalls implements CommandCaller {
+        @Override
+        public RedisReply call(List<String> command) {
+            return runFromScript(command);
+        }
+
+        @Override
+        public boolean returnsToken(String name) {
+            return hasStrictKeys()
+                    && (name.equalsIgnoreCase("holdfast.lock") || name.equalsIgnoreCase("holdfast.token"));
         }
     }
 
@@ -301,7 +415,7 @@ public final class Keyspace {
         if (!found.allowedInScripts()) {
             return new RedisReply.ErrorReply(CommandTable.NOT_IN_SCRIPTS);
         }
-        if (found.needsMemory() && usedBytes > limits.maxBytes()) {
+        if (found.needsMemory() && !hasBudgets() && usedBytes > limits.maxBytes()) {
             throw new ScriptRefusedException("the keyspace has reached its limit of " + limits.maxBytes() + " bytes");
         }
         return run(found, command);
@@ -313,8 +427,30 @@ public final class Keyspace {
         return nowMillis;
     }
 
+    Budget budget() {
+        return budget;
+    }
+
+    /** Charges the elements that a command is going to put into its reply. */
+    void chargeElements(long elements) {
+        budget.chargeWork(elements);
+        long bytes = ELEMENT_REPLY_BYTES * elements;
+        budget.chargeMemory(bytes);
+        budget.releaseMemory(bytes); // whoever keeps the reply charges it
+    }
+
+    /** Charges a new string that replaces the value of a key. The request also holds the value that it found first. */
+    void chargeReplacement(String name, long bytes) {
+        if (before.containsKey(name)) {
+            budget.chargeScan(bytes);
+        } else {
+            budget.chargeMemory(bytes);
+        }
+    }
+
     /** Counts elements that a command looks at or moves one by one, so that no script or transaction takes long. */
     void countWork(long elements) {
+        budget.chargeWork(elements);
         work += elements;
         if (work > limits.maxWork()) {
             String problem = "more than " + limits.maxWork() + " elements were moved or compared";
@@ -322,9 +458,32 @@ public final class Keyspace {
         }
     }
 
+    /** Returns the revision of a key for {@code WATCH}. A key that is missing gets a mark. */
+    long watch(String name) {
+        if (hasStrictKeys() && !exists(name)) {
+            budget.chargeWork(WORK_PER_CHANGE);
+            watches.mark(name, this::nextRevision);
+        }
+        return revision(name);
+    }
+
+    /** {@return a number that changes when the key changes; not positive if there is no such key} */
     long revision(String name) {
         StoredKey key = live(name);
-        return key == null ? 0 : key.revision;
+        if (key != null || !hasStrictKeys()) {
+            return key == null ? 0 : key.revision;
+        }
+        return holds.otherHold(name).isPresent() ? Long.MIN_VALUE : -watches.revision(name);
+    }
+
+    /** Ids are secrets. Below feature level 5, scripts see them, because a script can store what it reads. */
+    private String shownOwner(String name, KeyHolds.OtherHold other) {
+        boolean isShown = access.equals(KeyAccess.ALL) || (inScript && !hasStrictKeys());
+        if (isShown) {
+            return other.owner();
+        }
+        budget.chargeWork(WORK_PER_CHANGE);
+        return holds.hiddenOwner(name);
     }
 
     boolean exists(String name) {
@@ -346,7 +505,7 @@ public final class Keyspace {
         if (key == null) {
             Optional<KeyHolds.OtherHold> other = holds.otherHold(name);
             return other.isPresent() && type == Text.class
-                    ? type.cast(new Text("holdfast:" + other.get().owner()))
+                    ? type.cast(new Text("holdfast:" + shownOwner(name, other.get())))
                     : null;
         }
         if (!type.isInstance(key.value)) {
@@ -357,29 +516,67 @@ public final class Keyspace {
 
     /** {@return the value of a key that the command is going to change, or a new value} */
     <T extends StoredValue> T write(String name, Class<T> type, Supplier<T> missing) {
-        T value = live(name) == null ? null : read(name, type);
-        if (value != null) {
-            remember(name);
+        StoredKey key = live(name);
+        if (key != null) {
+            read(name, type); // fails if the key has another type
+            StoredKey old = remember(name);
+            boolean canBeUndone = inScript || inTransaction || !isSureToFit;
+            if (canBeUndone && old != null && isSameObject(old.value, key.value)) {
+                budget.chargeWork(2L * key.value.size());
+                budget.chargeMemory((long) ELEMENT_COPY_BYTES * key.value.size());
+                key.value = key.value.copy();
+            }
             changed.add(name);
-            return value;
+            return type.cast(key.value);
         }
         T created = missing.get();
         set(name, created, KeyHolds.NO_DEADLINE);
         return created;
     }
 
-    /** Creates a key or replaces its value and deadline. */
+    @SuppressWarnings("ReferenceEquality") // an equal copy can be changed, the remembered value cannot
+    private static boolean isSameObject(StoredValue one, StoredValue other) {
+        return one == other;
+    }
+
+    /** Fails if one of several keys cannot be set or deleted, so that a command changes all of them or none. */
+    void checkAll(List<String> words, int step, boolean isCreating) {
+        for (int i = 1; hasStrictKeys() && i < words.size(); i += step) {
+            if (live(words.get(i)) == null && isCreating) {
+                checkCanCreate(words.get(i));
+            }
+        }
+    }
+
+    private void checkCanCreate(String name) {
+        holds.otherHold(name).ifPresent(other -> {
+            throw new CommandException(
+                    "ERR the lock is held by '" + shownOwner(name, other) + "', which does not use the Redis protocol");
+        });
+        holds.limitReached(name, access.principal()).ifPresent(limit -> {
+            String problem = LIMIT_REACHED + limit;
+            throw inScript ? new ScriptRefusedException(problem) : new CommandException("ERR " + problem);
+        });
+    }
+
+    /** Sets a key to a string. If the key has another value, this is a takeover: a new grant with a new token. */
+    void overwrite(String name, Text value, long deadlineMillis) {
+        StoredKey key = live(name);
+        if (key == null || !hasStrictKeys() || value.equals(key.value)) {
+            set(name, value, deadlineMillis);
+            return;
+        }
+        remove(name);
+        insert(new StoredKey(name, holds.nextToken(), value, deadlineMillis));
+        changed.add(name);
+    }
+
+    /** Creates a key, or replaces its value and deadline and keeps its token. */
     void set(String name, StoredValue value, long deadlineMillis) {
         StoredKey key = live(name);
         if (key == null) {
-            holds.otherHold(name).ifPresent(other -> {
-                throw new CommandException(
-                        "ERR the lock is held by '" + other.owner() + "', which does not use the Redis protocol");
-            });
-            holds.limitReached(name, access.principal()).ifPresent(limit -> {
-                String problem = LIMIT_REACHED + limit;
-                throw inScript ? new ScriptRefusedException(problem) : new CommandException("ERR " + problem);
-            });
+            checkCanCreate(name);
+            watches.keyCreated(name);
             remove(name); // a key that is due
             remember(name);
             insert(new StoredKey(name, holds.nextToken(), value, deadlineMillis));
@@ -433,41 +630,34 @@ public final class Keyspace {
     /** {@return live keys in the order of their creation, from a token on} */
     Iterable<StoredKey> keysFrom(long token) {
         return () -> byToken.tailMap(token, true).values().stream()
-                .filter(key -> key.deadlineMillis >= nowMillis && access.canUse(key.name, false))
+                .filter(key -> {
+                    budget.chargeWork(1 + bytesPerAccessCheck / 64);
+                    return key.deadlineMillis >= nowMillis && access.canUse(key.name, false);
+                })
                 .iterator();
     }
 
     void publish(String channel, String text) {
-        messages.add(new PublishedMessage(channel, text));
-    }
-
-    @Nullable
-    LuaScript script(String sha1) {
-        LoadedScript loaded = scripts.get(sha1);
-        return loaded == null ? null : loaded.script();
+        if (hasStrictKeys() && !access.canUseChannel(channel, true)) {
+            throw new CommandException(NO_PERMISSION + "access one of the channels used as arguments");
+        }
+        budget.chargeOutput(2L * ELEMENT_COPY_BYTES + channel.length() + text.length());
+        if (!budget.isOutputDropped()) {
+            messages.add(new PublishedMessage(channel, text));
+        }
     }
 
     LuaScript loadScript(String source) {
-        LuaScript known = script(LuaScript.sha1(source));
-        if (known != null) {
-            return known;
-        }
-        LuaScript script = LuaScript.compile(source);
-        if (scripts.size() >= limits.maxScripts()) {
-            forgetScript(scripts.keySet().iterator().next());
-        }
-        scripts.put(script.sha1(), new LoadedScript(nextRevision(), script));
-        dirty.add(SCRIPT_RECORD + script.sha1());
-        return script;
+        long maxBytes = hasBudgets() ? LoadedScripts.MAX_SOURCE_BYTES : Long.MAX_VALUE;
+        return scripts.load(source, limits.maxScripts(), maxBytes, this::nextRevision, budget);
     }
 
+    /** Forgets the scripts of all clients, which needs the permission to change all keys. */
     void forgetScripts() {
-        List.copyOf(scripts.keySet()).forEach(this::forgetScript);
-    }
-
-    private void forgetScript(String sha1) {
-        scripts.remove(sha1);
-        dirty.add(SCRIPT_RECORD + sha1);
+        if (hasStrictKeys() && !access.canUse("", true)) {
+            throw new CommandException(NO_PERMISSION + "run the 'script|flush' command");
+        }
+        scripts.forgetAll();
     }
 
     // ---- how keys are kept ----
@@ -475,8 +665,7 @@ public final class Keyspace {
     /** Finds a key for a command. Each command finds its keys here, so this checks the permission. */
     private @Nullable StoredKey live(String name) {
         if (!access.canUse(name, isChanging)) {
-            throw new CommandException(
-                    "NOPERM this user has no permissions to access one of the keys used as arguments");
+            throw new CommandException(NO_PERMISSION + "access one of the keys used as arguments");
         }
         StoredKey key = keys.get(name);
         return key == null || key.deadlineMillis < nowMillis ? null : key;
@@ -488,23 +677,28 @@ public final class Keyspace {
             if (first.deadlineMillis >= nowMillis) {
                 return;
             }
-            remove(first.name);
+            before.put(first.name, first);
+            drop(first.name);
         }
     }
 
-    private void remember(String name) {
+    /** Notes how a key is before its first change, and returns that; null if it did not exist. */
+    private @Nullable StoredKey remember(String name) {
         if (!before.containsKey(name)) {
             StoredKey key = keys.get(name);
-            if (key != null && inScript) {
+            if (key != null && inScript && !hasBudgets()) {
                 countWork(key.value.size());
             }
-            before.put(name, key == null ? null : key.copy(inScript));
+            budget.chargeWork(WORK_PER_CHANGE);
+            before.put(name, key == null ? null : key.copy());
         }
+        return before.get(name);
     }
 
     /** Deletes a key whose hold the lock table has ended. Can happen in the middle of a command. */
     void holdEnded(String name) {
         drop(name);
+        outer.remove(name);
         before.remove(name); // the lock table need not be told, and an undone script must not bring the key back
     }
 
@@ -515,6 +709,7 @@ public final class Keyspace {
         if (key.deadlineMillis != KeyHolds.NO_DEADLINE) {
             byDeadline.add(key);
         }
+        key.countedHeapBytes = 0;
         countBytes(key);
     }
 
@@ -534,13 +729,14 @@ public final class Keyspace {
             byToken.remove(key.token);
             byDeadline.remove(key);
             usedBytes -= key.countedBytes;
+            keyHeapBytes -= key.countedHeapBytes;
         }
     }
 
     private void restore(String name, @Nullable StoredKey old) {
-        remove(name);
+        drop(name);
         if (old != null) {
-            insert(old.copy(true));
+            insert(old.copy());
         }
     }
 
@@ -555,6 +751,8 @@ public final class Keyspace {
     private void countBytes(StoredKey key) {
         usedBytes += key.bytes() - key.countedBytes;
         key.countedBytes = key.bytes();
+        keyHeapBytes += key.heapBytes() - key.countedHeapBytes;
+        key.countedHeapBytes = key.heapBytes();
     }
 
     /** Ends a command: empty values are deleted, the others are counted and get a new revision. */
@@ -564,9 +762,10 @@ public final class Keyspace {
             if (key != null && key.value.size() == 0) {
                 remove(name);
             } else if (key != null) {
+                key.value.compact();
                 countBytes(key);
                 key.revision = nextRevision();
-                dirtyKeys.putIfAbsent(name, true);
+                dirtyKeys.putIfAbsent(key.name, true);
             }
         }
         changed.clear();

@@ -3,7 +3,7 @@ package io.holdfast.redis.keyspace;
 /**
  * Bounds of a keyspace. They must be the same on every node.
  *
- * @param maxBytes most bytes of keys and values; above, commands that need memory are refused
+ * @param maxBytes most bytes of keys and values below feature level 5; from then on, the limit of the store applies
  * @param maxScripts most scripts that {@code EVALSHA} knows; the oldest is forgotten first
  * @param maxScriptSteps most steps of one run of a script
  * @param maxWork most elements of lists, hashes and sorted sets that one request looks at one by one

@@ -48,6 +48,7 @@ final class ListCommands {
             long end = integerArgument(arguments.get(3));
             List<String> items = items(keyspace, arguments);
             IndexRange range = IndexRange.of(start, end, items.size());
+            keyspace.chargeElements(range.to - range.from);
             return RedisReply.strings(items.subList(range.from, range.to));
         });
         CommandTable.add(commands, "lset", 4, Kind.GROW, ListCommands::set);
@@ -58,6 +59,7 @@ final class ListCommands {
             int size = items(keyspace, arguments).size();
             IndexRange range = IndexRange.of(start, end, size);
             if (size > 0) {
+                keyspace.budget().chargeWork(size - (range.to - range.from) + range.to / 16L);
                 Sequence list = keyspace.write(arguments.get(1), Sequence.class, Sequence::new);
                 list.removeRange(range.to, size);
                 list.removeRange(0, range.from);
@@ -108,6 +110,7 @@ final class ListCommands {
         keyspace.countWork(first ? list.size() : 0);
         int size = list.size();
         int number = (int) Math.min(count, size);
+        keyspace.chargeElements(number);
         List<String> range = list.items.subList(first ? 0 : size - number, first ? number : size);
         List<String> popped = new ArrayList<>(first ? range : range.reversed());
         list.removeRange(first ? 0 : size - number, first ? number : size);
@@ -152,6 +155,10 @@ final class ListCommands {
         long count = integerArgument(arguments.get(2));
         String item = arguments.get(3);
         keyspace.countWork(items(keyspace, arguments).size());
+        // Only items of the same length are compared, and the list is searched twice.
+        Sequence found = keyspace.read(arguments.get(1), Sequence.class);
+        keyspace.budget()
+                .chargeScan(found == null ? 0 : 2 * Math.min(found.bytes(), (long) found.size() * item.length()));
         if (!items(keyspace, arguments).contains(item)) {
             return new RedisReply.Int(0);
         }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
@@ -13,9 +14,13 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.redis.keyspace.Keyspace.PublishedMessage;
 import io.holdfast.redis.value.RedisReply;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.regex.Pattern;
 
@@ -39,7 +44,7 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
 
                 @Override
                 public HostedKeyspace finish() {
-                    keyspace.finishLoading();
+
                     return new ReplicatedKeyspace(keyspace);
                 }
             };
@@ -98,6 +103,7 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
      */
     public static boolean isOverLimit(String reply) {
         return reply.startsWith("-ERR " + Keyspace.LIMIT_REACHED)
+                || reply.startsWith("-" + Keyspace.STORE_FULL)
                 || reply.startsWith("-" + Keyspace.SCRIPT_REFUSED + Keyspace.LIMIT_REACHED);
     }
 
@@ -123,10 +129,10 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
     }
 
     @Override
-    public Outcome.KeyspaceReply execute(long leaseTimeNanos, String command) {
+    public Outcome.KeyspaceReply execute(long leaseTimeNanos, String command, Budget budget) {
         Keyspace.Result result;
         try {
-            result = keyspace.execute(leaseTimeNanos, KeyRecord.split(command));
+            result = keyspace.execute(leaseTimeNanos, KeyRecord.split(command), budget);
         } catch (RuntimeException e) {
             // A bug. It happens on every node, and must not stop all of them at this log entry.
             result = new Keyspace.Result(
@@ -142,13 +148,45 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
     }
 
     @Override
+    public boolean isFromHolder(String command) {
+        try {
+            return command.length() <= HolderCommands.MAX_BYTES && keyspace.isFromHolder(KeyRecord.split(command));
+        } catch (RuntimeException e) {
+            return false; // a malformed command, for which execute replies with an error
+        }
+    }
+
+    @Override
+    public OptionalLong nextDeadlineNanos() {
+        long next = LockHolds.nanos(keyspace.nextDeadlineMillis());
+        return next == KeyspaceLocks.NO_DEADLINE ? OptionalLong.empty() : OptionalLong.of(next);
+    }
+
+    @Override
+    public void expireDue(long leaseTimeNanos) {
+        keyspace.expireDue(leaseTimeNanos);
+    }
+
+    /**
+     * Tells whether a client can subscribe to a channel.
+     *
+     * @param channel the channel, with one byte in each character
+     * @param readable the beginnings of the names of locks that the client can read
+     * @return whether the channel is named after one of these locks
+     */
+    public static boolean canSubscribe(String channel, List<String> readable) {
+        return new KeyAccess(readable.stream().map(ReplicatedKeyspace::bytes).toList(), List.of(), "")
+                .canUseChannel(channel, false);
+    }
+
+    @Override
     public void holdEnded(LockName name) {
         keyspace.holdEnded(key(name));
     }
 
     @Override
     public long bytes() {
-        return keyspace.bytes();
+        return keyspace.heapBytes();
     }
 
     @Override
@@ -223,12 +261,44 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         public Optional<OtherHold> otherHold(String name) {
             return lockName(name)
                     .flatMap(locks::otherOwner)
-                    .map(it -> new OtherHold(bytes(it.owner()), Math.ceilDiv(it.remainingNanos(), NANOS_PER_MILLI)));
+                    .map(it -> new OtherHold(bytes(it.name()), Math.ceilDiv(it.remainingNanos(), NANOS_PER_MILLI)));
         }
 
         @Override
         public Optional<String> limitReached(String name, String principal) {
             return lockName(name).flatMap(it -> locks.limitReached(it, principal));
+        }
+
+        /** Returns the same pseudonym as the other APIs of a node: the beginning of the SHA-256 of the id. */
+        @Override
+        public String hiddenOwner(String name) {
+            KeyspaceLocks.OtherOwner other =
+                    lockName(name).flatMap(locks::otherOwner).orElseThrow();
+            return other.owner()
+                    .map(owner -> switch (owner) {
+                        case LeaseOwner.OfSession it -> sha256(HexFormat.of().parseHex(it.toString()), 16);
+                        case LeaseOwner.OneShot it -> "hidden-" + sha256(it.id().getBytes(UTF_8), 6);
+                    })
+                    .orElse(other.name());
+        }
+
+        private static String sha256(byte[] id, int shownBytes) {
+            try {
+                return HexFormat.of()
+                        .formatHex(MessageDigest.getInstance("SHA-256").digest(id), 0, shownBytes);
+            } catch (NoSuchAlgorithmException e) {
+                throw new IllegalStateException("every Java runtime has SHA-256", e);
+            }
+        }
+
+        @Override
+        public long freeBytes() {
+            return locks.freeBytes();
+        }
+
+        @Override
+        public int featureLevel() {
+            return locks.featureLevel();
         }
 
         @Override

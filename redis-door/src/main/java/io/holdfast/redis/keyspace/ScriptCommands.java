@@ -23,7 +23,7 @@ final class ScriptCommands {
         });
         CommandTable.add(commands, "evalsha", -3, Kind.SCRIPT, 0, 0, (keyspace, arguments) -> {
             int keys = keyCount(arguments);
-            LuaScript script = keyspace.script(CommandTable.lowerCase(arguments.get(1)));
+            LuaScript script = keyspace.scripts.find(CommandTable.lowerCase(arguments.get(1)), keyspace.budget());
             if (script == null) {
                 throw new CommandException("NOSCRIPT No matching script. Please use EVAL.");
             }
@@ -43,7 +43,7 @@ final class ScriptCommands {
                 1,
                 -1,
                 (keyspace, arguments) -> new RedisReply.Array(arguments.subList(1, arguments.size()).stream()
-                        .map(name -> new RedisReply.Int(keyspace.revision(name)))
+                        .map(name -> new RedisReply.Int(keyspace.watch(name)))
                         .toList()));
         CommandTable.add(commands, "holdfast.exec", -2, Kind.SCRIPT, 0, 0, ScriptCommands::transaction);
     }
@@ -73,7 +73,7 @@ final class ScriptCommands {
         if (subcommand.equals("exists") && words > 2) {
             List<RedisReply> known = new ArrayList<>();
             for (String sha1 : arguments.subList(2, words)) {
-                known.add(RedisReply.of(keyspace.script(CommandTable.lowerCase(sha1)) != null));
+                known.add(RedisReply.of(keyspace.scripts.contains(CommandTable.lowerCase(sha1))));
             }
             return new RedisReply.Array(known);
         }
@@ -127,6 +127,7 @@ final class ScriptCommands {
             }
             at += 2;
         }
+        keyspace.beginTransaction();
         List<RedisReply> replies = new ArrayList<>();
         while (at < arguments.size()) {
             long words = integerArgument(arguments.get(at));
@@ -135,10 +136,11 @@ final class ScriptCommands {
                 throw new CommandException("ERR syntax error");
             }
             List<String> command = arguments.subList(at, at + (int) words);
-            replies.add(
-                    CommandTable.lowerCase(command.getFirst()).equals("holdfast.exec")
-                            ? new RedisReply.ErrorReply("ERR Command not allowed inside a transaction")
-                            : keyspace.run(command));
+            RedisReply reply = CommandTable.lowerCase(command.getFirst()).equals("holdfast.exec")
+                    ? new RedisReply.ErrorReply("ERR Command not allowed inside a transaction")
+                    : keyspace.run(command);
+            keyspace.chargeReply(reply);
+            replies.add(keyspace.budget().isOutputDropped() ? RedisReply.NULL : reply);
             at += (int) words;
         }
         return new RedisReply.Array(replies);

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Commands on sorted sets. */
 final class SortedSetCommands {
+    /** The units of work for removing a member from both trees. */
+    private static final long WORK_PER_REMOVAL = 10;
+
     private SortedSetCommands() {}
 
     static void addTo(Map<String, RedisCommand> commands) {
@@ -121,6 +124,7 @@ final class SortedSetCommands {
 
     private static RedisReply remove(Keyspace keyspace, String key, Collection<Member> removed) {
         if (!removed.isEmpty()) {
+            keyspace.budget().chargeWork(WORK_PER_REMOVAL * removed.size());
             SortedSet set = keyspace.write(key, SortedSet.class, SortedSet::new);
             removed.forEach(member -> set.remove(member.name()));
         }
@@ -239,6 +243,7 @@ final class SortedSetCommands {
         List<Member> select(Keyspace keyspace, NavigableSet<Member> members) {
             List<Member> selected = new ArrayList<>();
             for (Member member : members.tailSet(new Member(min, ""), true)) {
+                keyspace.budget().chargeWork(1); // also for members at an excluded bound
                 if (withoutMax ? member.score() >= max : member.score() > max) {
                     break;
                 }
@@ -301,6 +306,7 @@ final class SortedSetCommands {
             long last = integerArgument(arguments.get(3));
             found = byRank(keyspace, members(keyspace, arguments), first, last, reverse);
         }
+        keyspace.chargeElements((withScores ? 2L : 1L) * found.size());
         return withScores ? new RedisReply.Pairs(withScores(found)) : RedisReply.strings(names(found));
     }
 
@@ -325,6 +331,7 @@ final class SortedSetCommands {
         long count = single ? 1 : ListCommands.positiveArgument(arguments.get(2));
         NavigableSet<Member> members = members(keyspace, arguments);
         List<Member> popped = count == 0 ? List.of() : byRank(keyspace, members, 0, count - 1, highest);
+        keyspace.chargeElements(2L * popped.size());
         remove(keyspace, arguments.get(1), popped);
         List<RedisReply> items = withScores(popped);
         return single ? new RedisReply.Array(items) : new RedisReply.Pairs(items);

@@ -5,9 +5,12 @@ final class StoredKey implements Comparable<StoredKey> {
     /** Bytes that a key needs besides its name and value. */
     private static final int KEY_BYTES = 200;
 
+    /** This object, and its nodes in the maps of the keyspace. */
+    private static final int KEY_HEAP = 296;
+
     final String name;
 
-    /** The fencing token of the key's creation, which also orders keys by age. */
+    /** The fencing token of the key's creation or takeover, which also orders keys by age. */
     final long token;
 
     StoredValue value;
@@ -18,6 +21,8 @@ final class StoredKey implements Comparable<StoredKey> {
 
     /** What the key adds to the size of the keyspace. */
     long countedBytes;
+
+    long countedHeapBytes;
 
     StoredKey(String name, long token, StoredValue value, long deadlineMillis) {
         this.name = name;
@@ -30,10 +35,15 @@ final class StoredKey implements Comparable<StoredKey> {
         return KEY_BYTES + name.length() + value.bytes();
     }
 
-    /** Copies the key, and its value too if that is going to change. */
-    StoredKey copy(boolean withValue) {
-        StoredKey copy = new StoredKey(name, token, withValue ? value.copy() : value, deadlineMillis);
+    long heapBytes() {
+        return KEY_HEAP + StoredValue.heapBytes(name) + value.heapBytes();
+    }
+
+    /** Copies the key. Both share the value. */
+    StoredKey copy() {
+        StoredKey copy = new StoredKey(name, token, value, deadlineMillis);
         copy.revision = revision;
+        copy.countedHeapBytes = countedHeapBytes;
         return copy;
     }
 

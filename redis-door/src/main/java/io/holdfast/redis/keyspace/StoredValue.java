@@ -17,7 +17,20 @@ sealed interface StoredValue {
     /** {@return the name of the type in Redis} */
     String type();
 
+    /** {@return the size by which a store below feature level 5 limits its keys} */
     long bytes();
+
+    /** {@return an upper estimate of the heap that the value needs. It depends only on the contents} */
+    long heapBytes();
+
+    /** Gives back the room of removed elements, if the estimate of the heap does not cover it. */
+    default void compact() {}
+
+    /** {@return the heap of a string with one byte in each character. All 64-bit integers have the same size} */
+    static long heapBytes(String text) {
+        // The collector keeps large arrays in regions of their own, which can be half empty.
+        return 48 + (text.length() > 128 << 10 ? 2L * text.length() : Math.max(24, text.length()));
+    }
 
     /** {@return the number of elements; Redis deletes the key when there are none} */
     int size();
@@ -37,6 +50,11 @@ sealed interface StoredValue {
         }
 
         @Override
+        public long heapBytes() {
+            return StoredValue.heapBytes(value);
+        }
+
+        @Override
         public int size() {
             return 1;
         }
@@ -49,20 +67,42 @@ sealed interface StoredValue {
 
     /** A hash. Its fields keep the order in which they were added, as in Redis while a hash is small. */
     final class Hash implements StoredValue {
-        final Map<String, String> fields = new LinkedHashMap<>();
+        /** A node of the map, and its share of a table that is up to four times too large. */
+        private static final int FIELD_HEAP = 104;
+
+        Map<String, String> fields = new LinkedHashMap<>();
         private long bytes;
+        private long heapBytes = 176;
+        private int largestSize;
 
         /** Sets a field and returns whether it is new. */
         boolean put(String field, String value) {
             String old = fields.put(field, value);
             bytes += value.length() + (old == null ? field.length() + ELEMENT_BYTES : -old.length());
+            heapBytes += StoredValue.heapBytes(value)
+                    + (old == null ? FIELD_HEAP + StoredValue.heapBytes(field) : -StoredValue.heapBytes(old));
+            largestSize = Math.max(largestSize, fields.size());
             return old == null;
         }
 
         boolean remove(String field) {
             String old = fields.remove(field);
             bytes -= old == null ? 0 : old.length() + field.length() + ELEMENT_BYTES;
+            heapBytes -= old == null ? 0 : FIELD_HEAP + StoredValue.heapBytes(field) + StoredValue.heapBytes(old);
             return old != null;
+        }
+
+        @Override
+        public long heapBytes() {
+            return heapBytes;
+        }
+
+        @Override
+        public void compact() {
+            if (fields.size() < largestSize / 4) {
+                fields = new LinkedHashMap<>(fields);
+                largestSize = fields.size();
+            }
         }
 
         @Override
@@ -84,23 +124,50 @@ sealed interface StoredValue {
         public Hash copy() {
             Hash copy = new Hash();
             copy.fields.putAll(fields);
+            copy.largestSize = fields.size();
             copy.bytes = bytes;
+            copy.heapBytes = heapBytes;
             return copy;
         }
     }
 
     /** A list. */
     final class Sequence implements StoredValue {
-        final List<String> items = new ArrayList<>();
+        /** A place in an array that is up to four times too large. */
+        private static final int ITEM_HEAP = 24;
+
+        final ArrayList<String> items = new ArrayList<>();
         private long bytes;
+        private long heapBytes = 128;
+        private int largestSize;
 
         void addAll(int index, List<String> added) {
             items.addAll(index, added);
-            added.forEach(item -> bytes += item.length() + ELEMENT_BYTES);
+            added.forEach(item -> count(item, 1));
+            largestSize = Math.max(largestSize, items.size());
+        }
+
+        private void count(String item, long times) {
+            bytes += times * (item.length() + ELEMENT_BYTES);
+            heapBytes += times * (StoredValue.heapBytes(item) + ITEM_HEAP);
+        }
+
+        @Override
+        public long heapBytes() {
+            return heapBytes;
+        }
+
+        @Override
+        public void compact() {
+            if (items.size() < largestSize / 4) {
+                items.trimToSize();
+                largestSize = items.size();
+            }
         }
 
         void replace(int index, String item) {
-            bytes += item.length() - items.set(index, item).length();
+            count(items.set(index, item), -1);
+            count(item, 1);
         }
 
         /** Removes items that are equal to one, and returns how many. */
@@ -116,14 +183,14 @@ sealed interface StoredValue {
             }
             items.clear();
             items.addAll(fromEnd ? kept.reversed() : kept);
-            bytes -= removed * (item.length() + ELEMENT_BYTES);
+            count(item, -removed);
             return removed;
         }
 
         /** Removes the items from one index up to, but not including, another. */
         void removeRange(int from, int to) {
             List<String> range = items.subList(from, to);
-            range.forEach(item -> bytes -= item.length() + ELEMENT_BYTES);
+            range.forEach(item -> count(item, -1));
             range.clear();
         }
 
@@ -146,16 +213,22 @@ sealed interface StoredValue {
         public Sequence copy() {
             Sequence copy = new Sequence();
             copy.items.addAll(items);
+            copy.largestSize = items.size();
             copy.bytes = bytes;
+            copy.heapBytes = heapBytes;
             return copy;
         }
     }
 
     /** A sorted set. */
     final class SortedSet implements StoredValue {
+        /** The nodes of both trees, the member and its score. */
+        private static final int MEMBER_HEAP = 128;
+
         private final Map<String, Double> scores = new TreeMap<>();
         final NavigableSet<Member> members = new TreeSet<>();
         private long bytes;
+        private long heapBytes = 192;
 
         /** A member with its score. Members are ordered by score and then by name. */
         record Member(double score, String name) implements Comparable<Member> {
@@ -175,7 +248,13 @@ sealed interface StoredValue {
             remove(name);
             scores.put(name, score);
             members.add(new Member(score, name));
+            heapBytes += StoredValue.heapBytes(name) + MEMBER_HEAP;
             bytes += name.length() + 2 * ELEMENT_BYTES;
+        }
+
+        @Override
+        public long heapBytes() {
+            return heapBytes;
         }
 
         boolean remove(String name) {
@@ -185,6 +264,7 @@ sealed interface StoredValue {
             }
             members.remove(new Member(score, name));
             bytes -= name.length() + 2 * ELEMENT_BYTES;
+            heapBytes -= StoredValue.heapBytes(name) + MEMBER_HEAP;
             return true;
         }
 
@@ -209,6 +289,7 @@ sealed interface StoredValue {
             copy.scores.putAll(scores);
             copy.members.addAll(members);
             copy.bytes = bytes;
+            copy.heapBytes = heapBytes;
             return copy;
         }
     }

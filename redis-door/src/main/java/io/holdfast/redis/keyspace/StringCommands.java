@@ -37,7 +37,7 @@ final class StringCommands {
                 commands, "psetex", 4, Kind.GROW, (keyspace, arguments) -> setExpiring(keyspace, arguments, 1));
         CommandTable.add(commands, "getset", 3, Kind.GROW, (keyspace, arguments) -> {
             RedisReply old = get(keyspace, arguments.get(1));
-            keyspace.set(arguments.get(1), new Text(arguments.get(2)), KeyHolds.NO_DEADLINE);
+            keyspace.overwrite(arguments.get(1), new Text(arguments.get(2)), KeyHolds.NO_DEADLINE);
             return old;
         });
         CommandTable.add(commands, "getdel", 2, Kind.WRITE, (keyspace, arguments) -> {
@@ -47,6 +47,8 @@ final class StringCommands {
         });
         CommandTable.add(commands, "append", 3, Kind.GROW, (keyspace, arguments) -> {
             Text old = keyspace.read(arguments.get(1), Text.class);
+            keyspace.chargeReplacement(
+                    arguments.get(1), old == null ? 0 : old.value().length());
             Text text = new Text((old == null ? "" : old.value()) + arguments.get(2));
             keyspace.set(arguments.get(1), text, currentDeadline(keyspace, arguments.get(1)));
             return new RedisReply.Int(text.value().length());
@@ -131,7 +133,7 @@ final class StringCommands {
         if (expiry.equals("keepttl")) {
             deadline = currentDeadline(keyspace, name);
         }
-        keyspace.set(name, new Text(arguments.get(2)), deadline);
+        keyspace.overwrite(name, new Text(arguments.get(2)), deadline);
         return get ? old : RedisReply.OK;
     }
 
@@ -157,7 +159,7 @@ final class StringCommands {
     private static RedisReply setExpiring(Keyspace keyspace, List<String> arguments, long unitMillis) {
         String command = CommandTable.lowerCase(arguments.getFirst());
         long deadline = deadline(keyspace, arguments.get(2), unitMillis, command);
-        keyspace.set(arguments.get(1), new Text(arguments.get(3)), deadline);
+        keyspace.overwrite(arguments.get(1), new Text(arguments.get(3)), deadline);
         return RedisReply.OK;
     }
 
@@ -169,8 +171,9 @@ final class StringCommands {
     }
 
     private static void setAll(Keyspace keyspace, List<String> arguments) {
+        keyspace.checkAll(arguments, 2, true);
         for (int i = 1; i < arguments.size(); i += 2) {
-            keyspace.set(arguments.get(i), new Text(arguments.get(i + 1)), KeyHolds.NO_DEADLINE);
+            keyspace.overwrite(arguments.get(i), new Text(arguments.get(i + 1)), KeyHolds.NO_DEADLINE);
         }
     }
 

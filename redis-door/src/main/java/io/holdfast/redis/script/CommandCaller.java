@@ -14,4 +14,14 @@ public interface CommandCaller {
      * @throws ScriptRefusedException if Redis has the command and Holdfast has not
      */
     RedisReply call(List<String> command);
+
+    /**
+     * Tells whether the reply to a command is a fencing token that must not be rounded like other numbers.
+     *
+     * @param name the name of the command
+     * @return whether it is
+     */
+    default boolean returnsToken(String name) {
+        return false;
+    }
 }

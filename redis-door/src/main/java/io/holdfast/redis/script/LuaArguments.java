@@ -1,6 +1,5 @@
 package io.holdfast.redis.script;
 
-import io.holdfast.redis.value.RedisNumbers;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +36,7 @@ final class LuaArguments {
     }
 
     double number(int index) {
-        Double number = LuaInterpreter.toNumber(value(index));
+        Double number = interpreter.toNumber(value(index));
         if (number == null) {
             throw wrongType(index, "number");
         }
@@ -58,9 +57,17 @@ final class LuaArguments {
             return text;
         }
         if (value instanceof Double number) {
-            return RedisNumbers.text(number, LuaInterpreter.DIGITS);
+            return interpreter.text(number, LuaInterpreter.DIGITS);
         }
         throw wrongType(index, "string");
+    }
+
+    /** A string that the function is going to copy or read as a whole, this many times. */
+    String copiedString(int index, int copies) {
+        String text = string(index);
+        interpreter.budget.chargeWork(text.length() / 4); // character by character
+        interpreter.allocate((long) copies * text.length());
+        return text;
     }
 
     LuaTable table(int index) {

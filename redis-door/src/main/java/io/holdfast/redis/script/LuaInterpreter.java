@@ -1,9 +1,13 @@
 package io.holdfast.redis.script;
 
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.redis.script.LuaNode.Expression;
 import io.holdfast.redis.script.LuaNode.Statement;
 import io.holdfast.redis.value.RedisNumbers;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
@@ -20,6 +24,18 @@ final class LuaInterpreter {
     /** Bytes that are copied for the price of one step. */
     private static final int BYTES_PER_STEP = 64;
 
+    /** The units of work of one step. */
+    private static final int WORK_PER_STEP = 3;
+
+    /** The units of work for writing a number that is no small integer. */
+    private static final int WORK_PER_DECIMAL = 100;
+
+    /** The bytes of a value in a table or a list of results, without the characters of a string. */
+    static final int VALUE_BYTES = 32;
+
+    /** The bytes that a script allocates between two measurements of what it still holds. */
+    private static final long MEASURE_AFTER = 8L << 20;
+
     /** What follows a statement. */
     private enum Flow {
         NEXT,
@@ -28,17 +44,36 @@ final class LuaInterpreter {
     }
 
     final CommandCaller caller;
+    final Budget budget;
     private final LuaTable keys;
     private final LuaTable arguments;
     private final @Nullable Object[] slots;
     private final long maxSteps;
     private long steps;
+
+    /** The memory that this script has charged and not released. */
+    private long heldBytes;
+
+    /** The memory that was held when the innermost {@code for ... in} began. That loop can keep all of it alive. */
+    private long pinnedBytes;
+
+    private long measureAtBytes = MEASURE_AFTER;
+    private int measurements;
+
+    /**
+     * The exact values of fencing tokens, by the object that the script holds. Lua's numbers have 53 bits, and tokens
+     * can have more. A token that is passed on stays the same object; the result of arithmetic is a new one.
+     */
+    private final IdentityHashMap<Object, Long> tokens = new IdentityHashMap<>(0);
+
     private @Nullable Object result;
 
     /** Line of the last call or operation that can fail. */
     int line = 1;
 
-    LuaInterpreter(int slots, List<String> keys, List<String> arguments, CommandCaller caller, long maxSteps) {
+    LuaInterpreter(
+            int slots, List<String> keys, List<String> arguments, CommandCaller caller, long maxSteps, Budget budget) {
+        this.budget = budget;
         this.slots = new Object[slots];
         this.keys = LuaTable.of(keys);
         this.arguments = LuaTable.of(arguments);
@@ -55,18 +90,78 @@ final class LuaInterpreter {
 
     /** Counts steps and the bytes that they copy, so that every script ends. */
     void count(long bytes) {
-        steps += 1 + bytes / BYTES_PER_STEP;
+        long added = 1 + bytes / BYTES_PER_STEP;
+        steps += added;
         if (steps > maxSteps) {
             throw new ScriptRefusedException("the script took more than " + maxSteps + " steps");
         }
+        budget.chargeWork(WORK_PER_STEP);
+        allocate(added * BYTES_PER_STEP);
+    }
+
+    /** Charges memory that the script is going to allocate. Costs no steps. */
+    void allocate(long bytes) {
+        budget.chargeMemory(bytes);
+        heldBytes += bytes;
+    }
+
+    /** Charges the comparison of a value with another one, as in a lookup. */
+    void chargeComparison(@Nullable Object value) {
+        if (value instanceof String text) {
+            budget.chargeScan(text.length());
+        }
+    }
+
+    /** Returns the memory of the script to the budget, because the script has ended. */
+    void releaseAll() {
+        budget.releaseMemory(heldBytes);
+        heldBytes = 0;
+    }
+
+    /**
+     * Returns the memory of values that no variable leads to any more. Called between statements, where no intermediate
+     * results exist. A string counts each time that it is found, because nodes differ in which strings they share.
+     */
+    private void releaseGarbage() {
+        measurements++;
+        long reachable = pinnedBytes;
+        Deque<LuaTable> tables = new ArrayDeque<>();
+        reachable += measure(keys, tables) + measure(arguments, tables);
+        for (Object value : slots) {
+            reachable += measure(value, tables);
+        }
+        while (!tables.isEmpty()) {
+            LuaTable table = tables.remove();
+            budget.chargeWork(1L + table.slots());
+            reachable += 4L * VALUE_BYTES + (long) VALUE_BYTES * table.slots();
+            for (Map.Entry<Object, Object> entry : table.entries()) {
+                reachable += measure(entry.getKey(), tables) + measure(entry.getValue(), tables);
+            }
+        }
+        long garbage = Math.max(0, heldBytes - reachable);
+        budget.releaseMemory(garbage);
+        heldBytes -= garbage;
+        measureAtBytes = heldBytes + MEASURE_AFTER;
+    }
+
+    /** Returns the bytes of a string, and queues a table that this measurement has not seen. */
+    private long measure(@Nullable Object value, Deque<LuaTable> tables) {
+        if (value instanceof LuaTable table && table.mark(measurements)) {
+            tables.add(table);
+        }
+        return value instanceof String text ? VALUE_BYTES + text.length() : 0;
     }
 
     private Flow run(Statement statement) {
+        if (heldBytes > measureAtBytes) {
+            releaseGarbage();
+        }
         count(0);
         return switch (statement) {
             case LuaNode.Block block -> runBlock(block);
             case LuaNode.Declaration declaration -> {
                 List<@Nullable Object> values = all(declaration.values());
+                budget.chargeWork(declaration.count());
                 for (int i = 0; i < declaration.count(); i++) {
                     slots[declaration.firstSlot() + i] = i < values.size() ? values.get(i) : null;
                 }
@@ -107,7 +202,12 @@ final class LuaInterpreter {
                 yield Flow.NEXT;
             }
             case LuaNode.NumericFor loop -> runLoop(loop);
-            case LuaNode.GenericFor loop -> runLoop(loop);
+            case LuaNode.GenericFor loop -> {
+                long outer = pinnedBytes;
+                Flow flow = runLoop(loop);
+                pinnedBytes = outer;
+                yield flow;
+            }
             case LuaNode.Return end -> {
                 List<@Nullable Object> values = all(end.values());
                 result = values.isEmpty() ? null : values.getFirst();
@@ -161,9 +261,12 @@ final class LuaInterpreter {
             throw new ScriptRefusedException("Holdfast supports 'for ... in' only with pairs and ipairs");
         }
         LuaTable table = new LuaArguments(this, "for iterator", iterator, loop.line()).table(1);
-        List<Map.Entry<Object, Object>> entries = ordered ? List.of() : table.entries();
+        List<Map.Entry<Object, Object>> entries = ordered ? List.of() : entries(table);
+        pinnedBytes = heldBytes;
         for (int i = 0; ordered || i < entries.size(); i++) {
             Object key = ordered ? (Object) (double) (i + 1) : entries.get(i).getKey();
+            budget.chargeWork(loop.count());
+            chargeComparison(key);
             Object value = table.get(key); // the body may have changed it
             if (value == null && ordered) {
                 break;
@@ -181,7 +284,15 @@ final class LuaInterpreter {
         return Flow.NEXT;
     }
 
+    /** Copies the fields of a table. */
+    List<Map.Entry<Object, Object>> entries(LuaTable table) {
+        budget.chargeWork(table.slots());
+        allocate((long) VALUE_BYTES * table.slots());
+        return table.entries();
+    }
+
     private void assign(LuaNode.Assignment assignment) {
+        budget.chargeWork(assignment.targets().size());
         List<@Nullable Object> values = all(assignment.values());
         for (int i = assignment.targets().size() - 1; i >= 0; i--) {
             Object value = i < values.size() ? values.get(i) : null;
@@ -199,6 +310,7 @@ final class LuaInterpreter {
                     if (key == null || (key instanceof Double number && Double.isNaN(number))) {
                         throw error(assignment.line(), "table index is " + (key == null ? "nil" : "NaN"));
                     }
+                    chargeComparison(key);
                     table.set(key, value);
                 }
                 default -> throw error(assignment.line(), "Attempt to modify a readonly table"); // a global variable
@@ -252,7 +364,11 @@ final class LuaInterpreter {
     private List<@Nullable Object> call(LuaFunction function, List<@Nullable Object> values, int atLine) {
         count(0);
         line = atLine;
-        return function.body().call(new LuaArguments(this, function.name(), values, atLine));
+        // Each function can visit its arguments once, and each caller its results. Functions charge all other work.
+        budget.chargeWork(values.size());
+        List<@Nullable Object> results = function.body().call(new LuaArguments(this, function.name(), values, atLine));
+        budget.chargeWork(results.size());
+        return results;
     }
 
     private @Nullable Object value(Expression expression) {
@@ -276,6 +392,7 @@ final class LuaInterpreter {
     }
 
     private @Nullable Object global(LuaNode.Global global) {
+        chargeComparison(global.name());
         Object value = switch (global.name()) {
             case "KEYS" -> keys;
             case "ARGV" -> arguments;
@@ -292,6 +409,7 @@ final class LuaInterpreter {
     }
 
     private @Nullable Object index(@Nullable Object target, @Nullable Object key, Expression source, int atLine) {
+        chargeComparison(key);
         if (target instanceof LuaTable table) {
             return table.get(key);
         }
@@ -311,6 +429,7 @@ final class LuaInterpreter {
                 if (key == null) {
                     throw error(line, "table index is nil");
                 }
+                chargeComparison(key);
                 table.set(key, value(field.value()));
             } else if (i < fields.size() - 1) {
                 table.add(value(field.value()));
@@ -367,9 +486,12 @@ final class LuaInterpreter {
         };
     }
 
-    private static boolean isEqual(@Nullable Object left, @Nullable Object right) {
+    private boolean isEqual(@Nullable Object left, @Nullable Object right) {
+        if (left instanceof String a && right instanceof String b && a.length() == b.length()) {
+            chargeComparison(a);
+        }
         if (left instanceof Double a && right instanceof Double b) {
-            return (double) a == b;
+            return compareNumbers(a, b) == 0;
         }
         return left == null ? right == null : left.equals(right);
     }
@@ -377,9 +499,10 @@ final class LuaInterpreter {
     /** Compares two numbers or two strings. "Not a number" is neither less than nor equal to anything. */
     private int compare(LuaNode.Binary binary, @Nullable Object left, @Nullable Object right) {
         if (left instanceof Double a && right instanceof Double b) {
-            return a < b ? -1 : (double) a == b ? 0 : 1;
+            return compareNumbers(a, b);
         }
         if (left instanceof String a && right instanceof String b) {
+            budget.chargeScan(Math.min(a.length(), b.length()));
             return a.compareTo(b);
         }
         String leftType = typeOf(left);
@@ -389,6 +512,15 @@ final class LuaInterpreter {
                 leftType.equals(rightType)
                         ? "attempt to compare two " + leftType + " values"
                         : "attempt to compare " + leftType + " with " + rightType);
+    }
+
+    private int compareNumbers(Double a, Double b) {
+        Long leftToken = exactToken(a);
+        Long rightToken = exactToken(b);
+        if (leftToken != null && rightToken != null) {
+            return leftToken.compareTo(rightToken);
+        }
+        return a < b ? -1 : (double) a == b ? 0 : 1;
     }
 
     private String concatenate(LuaNode.Binary binary, @Nullable Object left, @Nullable Object right) {
@@ -402,16 +534,16 @@ final class LuaInterpreter {
                     leftIsWrong ? binary.left() : binary.right(),
                     leftIsWrong ? left : right);
         }
-        return checkLength(before.length() + (long) after.length(), before + after);
+        checkLength(before.length() + (long) after.length());
+        return before + after;
     }
 
     /** Counts the bytes of a new string and refuses one that is too long. */
-    String checkLength(long length, String text) {
+    void checkLength(long length) {
         count(length);
         if (length > MAX_STRING) {
             throw new ScriptRefusedException("the script made a string of more than " + MAX_STRING + " bytes");
         }
-        return text;
     }
 
     private Object arithmetic(LuaNode.Binary binary, @Nullable Object left, @Nullable Object right) {
@@ -439,21 +571,48 @@ final class LuaInterpreter {
         return value != null && !Boolean.FALSE.equals(value);
     }
 
-    static @Nullable Double toNumber(@Nullable Object value) {
+    @Nullable
+    Double toNumber(@Nullable Object value) {
         if (value instanceof Double number) {
             return number;
         }
         if (value instanceof String text) {
+            budget.chargeWork(RedisNumbers.workOfReading(text));
             OptionalDouble number = RedisNumbers.decimal(LuaLibrary.trim(text, " \t\n\u000b\f\r"));
             return number.isPresent() ? (Double) number.getAsDouble() : null;
         }
         return null;
     }
 
-    private static @Nullable String toText(@Nullable Object value) {
-        return value instanceof Double number
-                ? RedisNumbers.text(number, DIGITS)
-                : value instanceof String s ? s : null;
+    private @Nullable String toText(@Nullable Object value) {
+        return value instanceof Double number ? text(number, DIGITS) : value instanceof String s ? s : null;
+    }
+
+    /** {@return a number that keeps all digits of a token} */
+    Object token(long token) {
+        Object number = (double) token;
+        if (!RedisNumbers.isSmallInteger((double) token)) {
+            tokens.put(number, token);
+        }
+        return number;
+    }
+
+    /** {@return the exact value of a number that is a large token; otherwise null} */
+    @Nullable
+    Long exactToken(Object number) {
+        return tokens.isEmpty() ? null : tokens.get(number);
+    }
+
+    /** Writes a number with at most this many digits, and a token with all. */
+    String text(Double number, int digits) {
+        Long token = exactToken(number);
+        if (token != null) {
+            return token.toString();
+        }
+        if (!RedisNumbers.isSmallInteger(number)) {
+            budget.chargeWork(WORK_PER_DECIMAL);
+        }
+        return RedisNumbers.text(number, digits);
     }
 
     static String typeOf(@Nullable Object value) {

@@ -1,7 +1,6 @@
 package io.holdfast.redis.script;
 
 import io.holdfast.redis.script.LuaFunction.Body;
-import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -55,7 +54,7 @@ final class LuaLibrary {
         globals.put("math", math().makeReadOnly());
         globals.put("next", NEXT);
         add(globals, "type", a -> list(LuaInterpreter.typeOf(a.any(0))));
-        add(globals, "tostring", a -> list(tostring(a.any(0))));
+        add(globals, "tostring", a -> list(tostring(a, a.any(0))));
         add(globals, "tonumber", LuaLibrary::tonumber);
         add(globals, "ipairs", a -> list(IPAIRS_ITERATOR, a.table(0), 0.0));
         add(globals, "pairs", a -> list(NEXT, a.table(0), null));
@@ -92,6 +91,7 @@ final class LuaLibrary {
             if (a.count() != 1 || !(a.value(0) instanceof String text)) {
                 return list(LuaTable.of("err", "ERR wrong number or type of arguments"));
             }
+            a.copiedString(0, 3);
             String error = trim(text.startsWith("-") ? text.substring(1) : text, "\r\n");
             return list(LuaTable.of("err", error.indexOf(' ') < 0 ? "ERR " + error : error));
         });
@@ -106,7 +106,7 @@ final class LuaLibrary {
             if (a.count() != 1) {
                 throw new LuaException("ERR wrong number of arguments");
             }
-            return list(LuaScript.sha1(a.string(0)));
+            return list(LuaScript.sha1(a.copiedString(0, 1)));
         });
         add(redis, "log", a -> list()); // a replicated script runs on every node, so none of them logs it
         add(redis, "replicate_commands", a -> list(true));
@@ -139,7 +139,7 @@ final class LuaLibrary {
             if (value instanceof String text) {
                 command.add(text);
             } else if (value instanceof Double number) {
-                command.add(RedisNumbers.text(number, 17));
+                command.add(arguments.interpreter.text(number, 17));
             } else {
                 reply = new RedisReply.ErrorReply("ERR Lua redis lib command arguments must be strings or integers");
             }
@@ -156,34 +156,39 @@ final class LuaLibrary {
         if (raiseErrors && reply instanceof RedisReply.ErrorReply error) {
             throw new LuaException(error.text());
         }
+        if (reply instanceof RedisReply.Int token && arguments.interpreter.caller.returnsToken(command.getFirst())) {
+            return list(arguments.interpreter.token(token.value()));
+        }
         return list(LuaScript.toLua(reply, arguments.interpreter));
     }
 
     private static LuaTable strings() {
         LuaTable string = new LuaTable();
         add(string, "len", a -> list((double) a.string(0).length()));
-        add(string, "lower", a -> list(changeCase(a.string(0), 'A', 'Z', 32)));
-        add(string, "upper", a -> list(changeCase(a.string(0), 'a', 'z', -32)));
+        add(string, "lower", a -> list(changeCase(a.copiedString(0, 2), 'A', 'Z', 32)));
+        add(string, "upper", a -> list(changeCase(a.copiedString(0, 2), 'a', 'z', -32)));
         add(
                 string,
                 "reverse",
-                a -> list(new StringBuilder(a.string(0)).reverse().toString()));
+                a -> list(new StringBuilder(a.copiedString(0, 2)).reverse().toString()));
         add(string, "sub", a -> {
             String text = a.string(0);
             int start = position(a.integer(1), text.length());
             int end = Math.min(position(a.integer(2, -1), text.length()), text.length());
+            a.interpreter.allocate(Math.max(0L, (long) end - start));
             return list(start <= end ? text.substring(Math.max(start, 1) - 1, end) : "");
         });
         add(string, "rep", a -> {
             String text = a.string(0);
             int times = Math.max(a.integer(1), 0);
-            a.interpreter.checkLength((long) text.length() * times, text);
+            a.interpreter.checkLength((long) text.length() * times);
             return list(text.repeat(times));
         });
         add(string, "byte", a -> {
             String text = a.string(0);
             int start = Math.max(position(a.integer(1, 1), text.length()), 1);
             int end = Math.min(position(a.integer(2, start), text.length()), text.length());
+            a.interpreter.allocate(LuaInterpreter.VALUE_BYTES * Math.max(0L, end + 1L - start));
             List<@Nullable Object> codes = new ArrayList<>();
             for (int i = start; i <= end; i++) {
                 codes.add((double) text.charAt(i - 1));
@@ -191,6 +196,7 @@ final class LuaLibrary {
             return codes;
         });
         add(string, "char", a -> {
+            a.interpreter.allocate(2L * a.count());
             StringBuilder text = new StringBuilder();
             for (int i = 0; i < a.count(); i++) {
                 int code = a.integer(i);
@@ -230,7 +236,9 @@ final class LuaLibrary {
                 case 2 -> table.set((double) (table.length() + 1), a.value(1));
                 case 3 -> {
                     a.interpreter.count(8L * table.length());
-                    table.insert(a.integer(1), a.value(2));
+                    int position = a.integer(1);
+                    a.interpreter.budget.chargeWork(table.movesOfInsert(position));
+                    table.insert(position, a.value(2));
                 }
                 default -> throw a.error("wrong number of arguments to 'insert'");
             }
@@ -239,6 +247,7 @@ final class LuaLibrary {
         add(library, "remove", a -> {
             LuaTable table = a.table(0);
             a.interpreter.count(8L * table.length());
+            a.interpreter.budget.chargeWork(table.hasGapAtEnd() ? table.length() : 0);
             return table.length() == 0 ? list() : list(table.remove(a.integer(1, table.length())));
         });
         add(library, "getn", a -> list((double) a.table(0).length()));
@@ -259,8 +268,10 @@ final class LuaLibrary {
                 throw a.error(
                         "invalid value (" + LuaInterpreter.typeOf(item) + ") at index " + i + " in table for 'concat'");
             }
-            text.append(tostring(item)).append(i < last ? separator : "");
-            a.interpreter.checkLength(text.length(), "");
+            String part = tostring(a, item);
+            String after = i < last ? separator : "";
+            a.interpreter.checkLength((long) text.length() + part.length() + after.length());
+            text.append(part).append(after);
         }
         return list(text.toString());
     }
@@ -313,11 +324,11 @@ final class LuaLibrary {
         return best;
     }
 
-    private static String tostring(@Nullable Object value) {
+    private static String tostring(LuaArguments a, @Nullable Object value) {
         return switch (value) {
             case null -> "nil";
             case Boolean condition -> condition.toString();
-            case Double number -> RedisNumbers.text(number, LuaInterpreter.DIGITS);
+            case Double number -> a.interpreter.text(number, LuaInterpreter.DIGITS);
             case String text -> text;
             default -> // the address in memory differs between nodes
                 throw new ScriptRefusedException(
@@ -328,13 +339,13 @@ final class LuaLibrary {
     private static List<@Nullable Object> tonumber(LuaArguments a) {
         int base = a.integer(1, 10);
         if (base == 10) {
-            return list(LuaInterpreter.toNumber(a.any(0)));
+            return list(a.interpreter.toNumber(a.any(0)));
         }
         if (base < 2 || base > 36) {
             throw a.bad(1, "base out of range");
         }
         try {
-            return list((double) Long.parseLong(a.string(0).strip().toLowerCase(Locale.ROOT), base));
+            return list((double) Long.parseLong(a.copiedString(0, 3).strip().toLowerCase(Locale.ROOT), base));
         } catch (NumberFormatException e) { // not a number: nil
             return list((Object) null);
         }
@@ -348,7 +359,8 @@ final class LuaLibrary {
             throw a.error("too many results to unpack");
         }
         List<@Nullable Object> values = new ArrayList<>();
-        for (int i = first; i <= last; i++) {
+        a.interpreter.allocate(LuaInterpreter.VALUE_BYTES * Math.max(0L, last + 1L - first));
+        for (long i = first; i <= last; i++) {
             values.add(table.get((double) i));
         }
         a.interpreter.count(8L * values.size());
@@ -363,17 +375,18 @@ final class LuaLibrary {
         if (value instanceof String && a.integer(1, 1) == 1) {
             throw a.error(a.string(0));
         }
-        throw new LuaException("ERR " + tostring(value));
+        throw new LuaException("ERR " + tostring(a, value));
     }
 
     private static List<@Nullable Object> next(LuaArguments a) {
-        List<Map.Entry<Object, Object>> entries = a.table(0).entries();
+        List<Map.Entry<Object, Object>> entries = a.interpreter.entries(a.table(0));
         a.interpreter.count(8L * entries.size());
         Object key = a.value(1);
         for (int i = 0; i < entries.size(); i++) {
             if (key == null) {
                 return list(entries.get(i).getKey(), entries.get(i).getValue());
             }
+            a.interpreter.chargeComparison(key);
             if (entries.get(i).getKey().equals(key)) {
                 key = null;
             }

@@ -1,8 +1,8 @@
 package io.holdfast.redis.script;
 
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.redis.script.LuaLexer.LuaSyntaxException;
 import io.holdfast.redis.value.CommandException;
-import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A compiled script. It can run many times, one after the other. */
@@ -75,16 +76,20 @@ public final class LuaScript {
      * @param arguments the global table ARGV
      * @param caller runs the commands that the script calls
      * @param maxSteps most steps before the script is refused
+     * @param budget is charged for all work and memory
      * @return the script's reply; an error if the script failed, after which its changes stay, as in Redis
      * @throws ScriptRefusedException if the script's changes must be undone
      */
-    public RedisReply run(List<String> keys, List<String> arguments, CommandCaller caller, long maxSteps) {
-        LuaInterpreter interpreter = new LuaInterpreter(chunk.slots(), keys, arguments, caller, maxSteps);
+    public RedisReply run(
+            List<String> keys, List<String> arguments, CommandCaller caller, long maxSteps, Budget budget) {
+        LuaInterpreter interpreter = new LuaInterpreter(chunk.slots(), keys, arguments, caller, maxSteps, budget);
         try {
             return toReply(interpreter.evaluate(chunk.block()), 0, interpreter);
         } catch (LuaException e) {
             return new RedisReply.ErrorReply(
                     e.text + " script: " + sha1 + ", on @user_script:" + interpreter.line + ".");
+        } finally {
+            interpreter.releaseAll();
         }
     }
 
@@ -92,9 +97,12 @@ public final class LuaScript {
     static Object toLua(RedisReply reply, LuaInterpreter interpreter) {
         return switch (reply) {
             case RedisReply.Status status -> LuaTable.of("ok", status.text());
-            case RedisReply.ErrorReply error -> LuaTable.of("err", error.text());
+            case RedisReply.ErrorReply error -> {
+                interpreter.allocate(error.text().length());
+                yield LuaTable.of("err", error.text());
+            }
             case RedisReply.Int number -> (double) number.value();
-            case RedisReply.Decimal number -> RedisNumbers.text(number.value(), 17);
+            case RedisReply.Decimal number -> interpreter.text(number.value(), 17);
             case RedisReply.Bulk text -> {
                 interpreter.count(text.value().length());
                 yield text.value();
@@ -107,6 +115,8 @@ public final class LuaScript {
     }
 
     private static LuaTable toLua(List<? extends RedisReply> items, LuaInterpreter interpreter) {
+        interpreter.budget.chargeWork(items.size());
+        interpreter.allocate((long) LuaInterpreter.VALUE_BYTES * items.size());
         LuaTable table = new LuaTable();
         for (RedisReply item : items) {
             table.add(toLua(item, interpreter));
@@ -122,7 +132,8 @@ public final class LuaScript {
         return switch (value) {
             case null -> RedisReply.NULL;
             case Boolean condition -> condition ? new RedisReply.Int(1) : RedisReply.NULL;
-            case Double number -> new RedisReply.Int(toInteger(number));
+            case Double number ->
+                new RedisReply.Int(Objects.requireNonNullElse(interpreter.exactToken(number), toInteger(number)));
             case String text -> {
                 interpreter.count(text.length());
                 yield new RedisReply.Bulk(text);
@@ -139,9 +150,11 @@ public final class LuaScript {
 
     private static RedisReply toReply(LuaTable table, int depth, LuaInterpreter interpreter) {
         if (table.get("err") instanceof String error) {
+            interpreter.allocate(error.length());
             return new RedisReply.ErrorReply(error);
         }
         if (table.get("ok") instanceof String status) {
+            interpreter.allocate(status.length());
             return new RedisReply.Status(status);
         }
         if (table.get("double") instanceof Double number) {
@@ -149,7 +162,7 @@ public final class LuaScript {
         }
         List<RedisReply> items = new ArrayList<>();
         if (table.get("map") instanceof LuaTable map) {
-            for (Map.Entry<Object, Object> entry : map.entries()) {
+            for (Map.Entry<Object, Object> entry : interpreter.entries(map)) {
                 items.add(toReply(entry.getKey(), depth + 1, interpreter));
                 items.add(toReply(entry.getValue(), depth + 1, interpreter));
             }

@@ -15,6 +15,23 @@ final class LuaTable {
     /** How many items Lua would have room for. Only a table with gaps shows it, by its length. */
     private int capacity;
 
+    /** The last measurement of memory that has seen this table. */
+    private int measurement;
+
+    /**
+     * A string or number as a key. All such keys can be compared with each other, so keys with the same hash code cost
+     * O(log n) and not O(n).
+     */
+    private record Scalar(Object value) implements Comparable<Scalar> {
+        @Override
+        public int compareTo(Scalar other) {
+            if (value instanceof String text) {
+                return other.value instanceof String otherText ? text.compareTo(otherText) : 1;
+            }
+            return other.value instanceof Double number ? ((Double) value).compareTo(number) : -1;
+        }
+    }
+
     static LuaTable of(List<String> values) {
         LuaTable table = new LuaTable();
         table.items.addAll(values);
@@ -25,7 +42,7 @@ final class LuaTable {
     /** Makes a table with one named field, such as an error. */
     static LuaTable of(String key, Object value) {
         LuaTable table = new LuaTable();
-        table.others.put(key, value);
+        table.others.put(normal(key), value);
         return table;
     }
 
@@ -79,7 +96,7 @@ final class LuaTable {
 
     private void moveFollowingItems() {
         while (!others.isEmpty()) {
-            Object next = others.remove((double) (items.size() + 1));
+            Object next = others.remove(normal((double) (items.size() + 1)));
             if (next == null) {
                 return;
             }
@@ -107,6 +124,30 @@ final class LuaTable {
 
     private @Nullable Object item(int number) {
         return number <= items.size() ? items.get(number - 1) : null;
+    }
+
+    /** {@return the number of fields, also of items that are nil} */
+    int slots() {
+        return items.size() + others.size();
+    }
+
+    /** Marks the table for a measurement of memory, and returns whether it counts and was not marked yet. */
+    boolean mark(int newMeasurement) {
+        if (readOnly || measurement == newMeasurement) { // all scripts share the read-only tables
+            return false;
+        }
+        measurement = newMeasurement;
+        return true;
+    }
+
+    /** {@return whether there are places for items after the length, so that items must be moved one by one} */
+    boolean hasGapAtEnd() {
+        return length() != items.size();
+    }
+
+    /** {@return how many positions {@link #insert} visits one by one} */
+    long movesOfInsert(int position) {
+        return position >= 1 && !hasGapAtEnd() ? 0 : Math.max(0, length() + 1L - position);
     }
 
     /** Inserts a value before an item and moves the following items up. */
@@ -151,7 +192,8 @@ final class LuaTable {
                 entries.add(Map.entry((double) (i + 1), value));
             }
         }
-        others.forEach((key, value) -> entries.add(Map.entry(key, value)));
+        others.forEach((key, value) ->
+                entries.add(Map.entry(key instanceof Scalar scalar ? scalar.value : key, value)));
         return entries;
     }
 
@@ -163,6 +205,6 @@ final class LuaTable {
 
     /** Lua's 0 and -0 are one key. */
     private static Object normal(Object key) {
-        return key instanceof Double number ? (Object) (number + 0.0) : key;
+        return key instanceof Double number ? new Scalar(number + 0.0) : key instanceof String ? new Scalar(key) : key;
     }
 }

@@ -2,13 +2,13 @@ package io.holdfast.redis.server;
 
 import static io.holdfast.redis.server.ServerCommands.bulk;
 
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.RedisCommand;
+import io.holdfast.redis.server.ReplyQueue.PendingReply;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
-import io.netty.buffer.ByteBuf;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.DecoderException;
@@ -27,18 +27,26 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** One client: its protocol version, transaction and subscriptions. Only the thread of the connection uses the fields. */
 final class ClientConnection extends SimpleChannelInboundHandler<List<String>> implements Subscriptions.Subscriber {
-    /** Most commands that wait for their replies. Above, the connection stops reading. */
-    private static final int MAX_PENDING = 1_000;
+    /** The connection stops reading while its waiting and running commands have this many bytes. */
+    private static final long MAX_COMMAND_BYTES = 512 << 10;
 
-    /** Most bytes of one reply. A short command can ask for the same long value many times. */
-    private static final long MAX_REPLY = 64L << 20;
+    /** The heap of a subscription or a watched key, without its name. */
+    private static final int NAME_BYTES = 256;
 
-    /** Bytes after which a buffer with replies is sent. */
-    private static final int OUTPUT_CHUNK = 64 << 10;
+    /** Stands for the revision of a key whose {@code WATCH} failed. */
+    private static final long WATCH_FAILED = Long.MAX_VALUE;
+
+    /** How often, and how many times, a subscription checks whether the node has caught up. */
+    private static final int CATCH_UP_MILLIS = 50;
+
+    private static final int CATCH_UP_CHECKS = 100;
+
+    private static final Pattern WILDCARD = Pattern.compile("[*?\\[\\\\]");
 
     private static final int MAX_SUBSCRIPTIONS = 10_000;
 
@@ -88,8 +96,8 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     /** Commands that wait because an earlier one must end first. */
     private final Deque<List<String>> inbox = new ArrayDeque<>();
 
-    /** Replies in the order of their commands. Published messages keep their place among them. */
-    private final Deque<PendingReply> pending = new ArrayDeque<>();
+    private final ReplyQueue replies;
+    private final BufferAccount account;
 
     private final Set<String> channels = new TreeSet<>();
     private final Set<String> patterns = new TreeSet<>();
@@ -98,23 +106,29 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     private @Nullable List<List<String>> transaction;
     private boolean transactionFailed;
     private long transactionBytes;
+
+    /** The heap of the commands in the inbox and under way, of the queued ones, and of all names that are kept. */
+    private long commandBytes;
+
+    private long queuedBytes;
+    private long subscribedBytes;
+    private long watchedBytes;
+    private long reportedBytes;
+    private int catchUpChecks;
     private int version = 2;
     private String name = "";
     private @Nullable LockWait lockWait;
+    private @Nullable RedisReply protocolError;
     private boolean authenticated;
     private boolean blocked;
     private boolean running;
     private boolean isAdvanceDue;
     private boolean closing;
 
-    /** A reply that may not be known yet. */
-    private static final class PendingReply {
-        private @Nullable RedisReply reply;
-        private boolean push;
-        private boolean closesConnection;
-    }
-
-    ClientConnection(RedisDoor.Options options, CommandSubmitter commands, Subscriptions subscriptions) {
+    ClientConnection(
+            RedisDoor.Options options, CommandSubmitter commands, Subscriptions subscriptions, BufferAccount account) {
+        this.account = account;
+        this.replies = new ReplyQueue(account);
         this.options = options;
         this.commands = commands;
         this.subscriptions = subscriptions;
@@ -132,7 +146,14 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
 
     @Override
     protected void channelRead0(ChannelHandlerContext ignored, List<String> command) {
+        if (protocolError != null) {
+            return;
+        }
         inbox.add(command);
+        commandBytes += RequestDecoder.bytes(command);
+        if (commandBytes >= MAX_COMMAND_BYTES) {
+            context().channel().config().setAutoRead(false);
+        }
     }
 
     @Override
@@ -159,10 +180,10 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     public void exceptionCaught(ChannelHandlerContext ignored, Throwable problem) {
         if (problem instanceof DecoderException && !closing) {
             Throwable cause = problem.getCause() == null ? problem : problem.getCause();
-            runInbox();
-            inbox.clear();
-            closeAfter(new RedisReply.ErrorReply("ERR Protocol error: " + cause.getMessage()));
-            sendReplies();
+            if (protocolError == null) {
+                protocolError = new RedisReply.ErrorReply("ERR Protocol error: " + cause.getMessage());
+            }
+            advance();
         } else if (!closing) {
             close(); // the client has gone
         }
@@ -175,17 +196,26 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             runInbox();
             sendReplies();
         } while (canRun());
-        boolean hasRoom = inbox.size() + pending.size() < MAX_PENDING;
+        long heldBytes = commandBytes + queuedBytes + subscribedBytes + watchedBytes + name.length();
+        account.add(heldBytes - reportedBytes);
+        reportedBytes = heldBytes;
+        boolean hasRoom = inbox.size() + replies.size() < ReplyQueue.MAX_PENDING
+                && commandBytes < MAX_COMMAND_BYTES
+                && (inbox.isEmpty() || !account.isScarce());
         context()
                 .channel()
                 .config()
-                .setAutoRead(!closing && hasRoom && context().channel().isWritable());
+                .setAutoRead(!closing
+                        && protocolError == null
+                        && hasRoom
+                        && context().channel().isWritable());
     }
 
     private void runInbox() {
         running = true;
         while (canRun()) {
             List<String> command = inbox.remove();
+            commandBytes -= RequestDecoder.bytes(command);
             try {
                 run(CommandTable.lowerCase(command.getFirst()), command);
             } catch (CommandException e) {
@@ -193,61 +223,31 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             }
         }
         running = false;
+        // The commands before the error are answered first, unless one of them waits for a lock.
+        if (protocolError != null && !closing && (inbox.isEmpty() || lockWait != null)) {
+            inbox.clear();
+            closeAfter(protocolError);
+        }
     }
 
     private boolean canRun() {
-        return !blocked && !closing && !inbox.isEmpty() && pending.size() < MAX_PENDING;
+        return !blocked && !closing && !inbox.isEmpty() && replies.hasRoom();
     }
 
     // ---- replies ----
 
     private void reply(RedisReply reply) {
-        add(reply, false);
-    }
-
-    private PendingReply add(@Nullable RedisReply reply, boolean push) {
-        PendingReply next = new PendingReply();
-        next.reply = reply;
-        next.push = push;
-        pending.add(next);
-        return next;
+        replies.add(reply);
     }
 
     private void closeAfter(RedisReply reply) {
-        add(reply, false).closesConnection = true;
+        replies.addLast(reply);
         closing = true;
         context().channel().config().setAutoRead(false);
     }
 
-    /** Sends the replies that are known, up to the first that is not, as fast as the client reads them. */
     private void sendReplies() {
-        boolean written = false;
-        while (isNextKnown() && context().channel().isWritable()) {
-            ByteBuf output = context().alloc().buffer();
-            boolean close = false;
-            while (!close && isNextKnown() && output.readableBytes() < OUTPUT_CHUNK) {
-                PendingReply next = pending.remove();
-                RedisReply reply = Objects.requireNonNull(next.reply);
-                if (next.push && reply instanceof RedisReply.Array array) {
-                    ReplyWriter.writePush(output, array.items(), version);
-                } else {
-                    ReplyWriter.write(output, reply, version);
-                }
-                close = next.closesConnection;
-            }
-            var sent = context().write(output);
-            written = true;
-            if (close) {
-                sent.addListener(ChannelFutureListener.CLOSE);
-            }
-        }
-        if (written) {
-            context().flush();
-        }
-    }
-
-    private boolean isNextKnown() {
-        return !pending.isEmpty() && pending.element().reply != null;
+        replies.send(context(), version);
     }
 
     private void close() {
@@ -256,16 +256,20 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
 
     /** Submits a command on data. If its outcome is unknown, the connection is closed, as when Redis stops. */
     private void submit(List<String> command, Consumer<RedisReply> then) {
+        long bytes = RequestDecoder.bytes(command);
+        commandBytes += bytes;
         commands.submit(command).whenComplete((reply, problem) -> {
+            // The reply counts also while it waits for the thread of the connection.
+            long replyBytes = problem == null ? RedisReply.bytes(reply) : 0;
+            account.add(replyBytes);
             Runnable end = () -> {
+                account.add(-replyBytes);
+                commandBytes -= bytes;
                 if (problem != null) {
                     close();
                     return;
                 }
-                then.accept(
-                        ReplyWriter.size(reply) <= MAX_REPLY
-                                ? reply
-                                : new RedisReply.ErrorReply("ERR the reply has more than " + MAX_REPLY + " bytes"));
+                then.accept(reply);
                 if (!running && !isAdvanceDue) { // if it is running, the command ended at once, and the caller proceeds
                     // After the other replies of the same log entry, so that one write sends all of them.
                     isAdvanceDue = true;
@@ -281,8 +285,8 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     }
 
     private void submit(List<String> command) {
-        PendingReply next = add(null, false);
-        submit(command, reply -> next.reply = reply);
+        PendingReply next = replies.reserve();
+        submit(command, next::set);
     }
 
     // ---- commands ----
@@ -348,12 +352,13 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             case "unsubscribe", "sunsubscribe" -> unsubscribe(command, words, false);
             case "punsubscribe" -> unsubscribe(command, words, true);
             case "publish", "spublish" -> {
-                PendingReply next = add(null, false);
+                PendingReply next = replies.reserve();
                 submit(
                         words,
-                        reply -> next.reply = reply instanceof RedisReply.Int
-                                ? new RedisReply.Int(subscriptions.count(words.get(1)))
-                                : reply);
+                        reply -> next.set(
+                                reply instanceof RedisReply.Int
+                                        ? new RedisReply.Int(subscriptions.count(words.get(1)))
+                                        : reply));
             }
             case "holdfast.lock" -> lock(words);
             default -> {
@@ -377,7 +382,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             case "hello" -> hello(words);
             case "client" -> client(words);
             case "unwatch" -> {
-                watched.clear();
+                unwatch();
                 yield RedisReply.OK;
             }
             default -> ServerCommands.run(command, words);
@@ -457,7 +462,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     private void reset() {
         leaveAll();
         endTransaction();
-        watched.clear();
+        unwatch();
         version = 2;
         name = "";
         commands.logout();
@@ -476,7 +481,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         }
         long waitMillis = Math.max(0, Math.min(RedisNumbers.integerArgument(words.get(6)), TimeUnit.DAYS.toMillis(1)));
         blocked = true;
-        lockWait = new LockWait(words.subList(0, 5), System.nanoTime() + waitMillis * 1_000_000, add(null, false));
+        lockWait = new LockWait(words.subList(0, 5), System.nanoTime() + waitMillis * 1_000_000, replies.reserve());
         lockWait.tryLock();
     }
 
@@ -520,7 +525,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             isTrying = false;
             long left = endNanos - System.nanoTime();
             if (!(reply instanceof RedisReply.Null) || closing || left <= 0) {
-                result.reply = reply;
+                result.set(reply);
                 blocked = false;
                 end();
             } else if (isReleased) {
@@ -555,7 +560,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
                     throw new CommandException("ERR DISCARD without MULTI");
                 }
                 endTransaction();
-                watched.clear();
+                unwatch();
                 reply(RedisReply.OK);
             }
             case "watch" -> {
@@ -568,19 +573,30 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         }
     }
 
-    /** Notes the revision of each key. Later commands wait for it. */
+    /** Notes the revision of each key. Later commands wait for it. If it fails, so does the next {@code EXEC}. */
     private void watch(List<String> keys) {
         List<String> request = new ArrayList<>(List.of("holdfast.revision"));
         request.addAll(keys);
-        PendingReply result = add(null, false);
+        PendingReply result = replies.reserve();
         blocked = true;
         submit(request, reply -> {
-            for (int i = 0; reply instanceof RedisReply.Array array && i < keys.size(); i++) {
-                watched.putIfAbsent(keys.get(i), ((RedisReply.Int) array.items().get(i)).value());
+            for (int i = 0; i < keys.size(); i++) {
+                long revision = reply instanceof RedisReply.Array array
+                        ? ((RedisReply.Int) array.items().get(i)).value()
+                        : WATCH_FAILED;
+                watchedBytes += watched.containsKey(keys.get(i))
+                        ? 0
+                        : NAME_BYTES + keys.get(i).length();
+                watched.merge(keys.get(i), revision, (first, later) -> first == WATCH_FAILED ? later : first);
             }
-            result.reply = RedisReply.OK;
+            result.set(reply instanceof RedisReply.Array ? RedisReply.OK : reply);
             blocked = false;
         });
+    }
+
+    private void unwatch() {
+        watched.clear();
+        watchedBytes = 0;
     }
 
     private void enqueue(String command, List<String> words, List<List<String>> queue) {
@@ -597,6 +613,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             throw new CommandException("ERR transaction too large: at most " + options.maxRequestBytes() + " bytes");
         }
         queue.add(words);
+        queuedBytes += RequestDecoder.bytes(words);
         reply(new RedisReply.Status("QUEUED"));
     }
 
@@ -607,12 +624,17 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             throw new CommandException("ERR EXEC without MULTI");
         }
         boolean failed = transactionFailed;
+        boolean hasWatchFailed = watched.containsValue(WATCH_FAILED);
         endTransaction();
         List<String> request = new ArrayList<>(List.of("holdfast.exec", Integer.toString(watched.size())));
         watched.forEach((key, revision) -> request.addAll(List.of(key, Long.toString(revision))));
-        watched.clear();
+        unwatch();
         if (failed) {
             throw new CommandException("EXECABORT Transaction discarded because of previous errors.");
+        }
+        if (hasWatchFailed) {
+            reply(RedisReply.NULL_ARRAY); // as if a watched key had changed
+            return;
         }
         for (List<String> command : queue) {
             if (!ServerCommands.contains(CommandTable.lowerCase(command.getFirst()))) {
@@ -620,36 +642,43 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
                 request.addAll(command);
             }
         }
-        PendingReply result = add(null, false);
+        PendingReply result = replies.reserve();
         submit(
                 request,
-                reply -> result.reply = reply instanceof RedisReply.Array array
-                        ? new RedisReply.Array(
-                                addServerReplies(queue, array.items().iterator()))
-                        : reply);
+                reply -> result.set(
+                        reply instanceof RedisReply.Array array
+                                ? new RedisReply.Array(
+                                        addServerReplies(queue, array.items().iterator()))
+                                : reply));
     }
 
     private List<RedisReply> addServerReplies(List<List<String>> queue, Iterator<? extends RedisReply> others) {
-        List<RedisReply> replies = new ArrayList<>();
+        List<RedisReply> all = new ArrayList<>();
+        long serverBytes = 0;
         for (List<String> command : queue) {
             String commandName = CommandTable.lowerCase(command.getFirst());
             if (!ServerCommands.contains(commandName)) {
-                replies.add(others.next());
-                continue;
-            }
-            try {
-                replies.add(answer(commandName, command));
-            } catch (CommandException e) {
-                replies.add(e.reply());
+                all.add(others.next());
+            } else if (serverBytes > Budget.MAX_OUTPUT) {
+                all.add(new RedisReply.ErrorReply(
+                        "ERR not executed: the reply has more than " + Budget.MAX_OUTPUT + " bytes"));
+            } else {
+                try {
+                    all.add(answer(commandName, command));
+                } catch (CommandException e) {
+                    all.add(e.reply());
+                }
+                serverBytes += RedisReply.bytes(all.getLast());
             }
         }
-        return replies;
+        return all;
     }
 
     private void endTransaction() {
         transaction = null;
         transactionFailed = false;
         transactionBytes = 0;
+        queuedBytes = 0;
     }
 
     // ---- subscriptions ----
@@ -660,17 +689,43 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             throw new CommandException("ERR too many subscriptions: at most " + MAX_SUBSCRIPTIONS + " per connection");
         }
         for (String channel : words.subList(1, words.size())) {
-            names.add(channel);
+            if (!commands.canSubscribe(pattern ? WILDCARD.split(channel, 2)[0] : channel)) {
+                throw new CommandException(
+                        "NOPERM this user has no permissions to access one of the channels used as arguments");
+            }
+        }
+        if (!commands.hasCaughtUp()) {
+            runAfterCatchingUp(words);
+            return;
+        }
+        for (String channel : words.subList(1, words.size())) {
+            subscribedBytes += names.add(channel) ? NAME_BYTES + channel.length() : 0;
             subscriptions.add(pattern, channel, this);
             confirm(command, bulk(channel));
         }
+    }
+
+    /** Delays a subscription while the node replays its log, which contains messages from before its start. */
+    private void runAfterCatchingUp(List<String> words) {
+        if (++catchUpChecks > CATCH_UP_CHECKS) {
+            catchUpChecks = 0;
+            throw new CommandException("LOADING this node is still catching up with the cluster; try again later");
+        }
+        inbox.addFirst(words);
+        commandBytes += RequestDecoder.bytes(words);
+        blocked = true;
+        Runnable again = () -> {
+            blocked = false;
+            advance();
+        };
+        var unused = context().executor().schedule(again, CATCH_UP_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void unsubscribe(String command, List<String> words, boolean pattern) {
         Set<String> names = pattern ? patterns : channels;
         List<String> left = words.size() > 1 ? words.subList(1, words.size()) : List.copyOf(names);
         for (String channel : left) {
-            names.remove(channel);
+            subscribedBytes -= names.remove(channel) ? NAME_BYTES + channel.length() : 0;
             subscriptions.remove(pattern, channel, this);
             confirm(command, bulk(channel));
         }
@@ -680,10 +735,8 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     }
 
     private void confirm(String command, RedisReply channel) {
-        add(
-                new RedisReply.Array(
-                        List.of(bulk(command), channel, new RedisReply.Int(channels.size() + patterns.size()))),
-                true);
+        replies.push(new RedisReply.Array(
+                List.of(bulk(command), channel, new RedisReply.Int(channels.size() + patterns.size()))));
     }
 
     private void leaveAll() {
@@ -691,16 +744,17 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         patterns.forEach(pattern -> subscriptions.remove(true, pattern, this));
         channels.clear();
         patterns.clear();
+        subscribedBytes = 0;
     }
 
     @Override
     public void receive(String channel, String text) {
-        push(RedisReply.strings(List.of("message", channel, text)));
+        push(channel, RedisReply.strings(List.of("message", channel, text)));
     }
 
     @Override
     public void receiveByPattern(String pattern, String channel, String text) {
-        push(RedisReply.strings(List.of("pmessage", pattern, channel, text)));
+        push(channel, RedisReply.strings(List.of("pmessage", pattern, channel, text)));
     }
 
     @Override
@@ -708,13 +762,20 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         close();
     }
 
-    /** Sends a message. Closes the connection instead if the client does not read its messages, or if its credentials are no longer valid. */
-    private void push(RedisReply message) {
+    /** Sends a message. Closes the connection instead if the client does not read its messages, or may no longer receive them. */
+    private void push(String channel, RedisReply message) {
+        if (!context().channel().isActive()) {
+            return;
+        }
+        long bytes = NAME_BYTES + RedisReply.bytes(message);
+        account.add(bytes);
         context().executor().execute(() -> {
-            if (!context().channel().isWritable() || pending.size() > 2 * MAX_PENDING || !commands.isAuthenticated()) {
+            account.add(-bytes);
+            boolean isReading = context().channel().isWritable() && replies.size() <= 2 * ReplyQueue.MAX_PENDING;
+            if (!isReading || !commands.isAuthenticated() || !commands.canSubscribe(channel)) {
                 close();
             } else if (!closing) {
-                add(message, true);
+                replies.push(message);
                 sendReplies();
             }
         });

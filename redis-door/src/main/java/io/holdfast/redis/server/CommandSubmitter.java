@@ -23,6 +23,21 @@ public interface CommandSubmitter {
      */
     CompletionStage<RedisReply> submit(List<String> command);
 
+    /**
+     * Checks the permission for a channel.
+     *
+     * @param channel the name of the channel, or the beginning that all channels of a pattern have
+     * @return whether the client can receive its messages
+     */
+    default boolean canSubscribe(String channel) {
+        return true;
+    }
+
+    /** {@return whether this node has caught up since its start, so that the messages that it sends are new} */
+    default boolean hasCaughtUp() {
+        return true;
+    }
+
     /** {@return whether the client can send commands now} */
     default boolean isAuthenticated() {
         return true;

@@ -21,11 +21,17 @@ final class InputGuard extends ChannelInboundHandlerAdapter {
     private final RequestDecoder requests;
     private final RedisDoor.Options options;
     private final BooleanSupplier isAuthenticated;
+    private final BufferAccount account;
     private long unreadBytes;
     private @Nullable ScheduledFuture<?> loginCheck;
     private @Nullable ScheduledFuture<?> commandCheck;
 
-    InputGuard(RequestDecoder requests, RedisDoor.Options options, BooleanSupplier isAuthenticated) {
+    InputGuard(
+            RequestDecoder requests,
+            RedisDoor.Options options,
+            BooleanSupplier isAuthenticated,
+            BufferAccount account) {
+        this.account = account;
         this.requests = requests;
         this.options = options;
         this.isAuthenticated = isAuthenticated;
@@ -46,6 +52,7 @@ final class InputGuard extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         long messagesBefore = requests.messages();
+        long bytesBefore = unreadBytes;
         unreadBytes += message instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
         context.fireChannelRead(message);
         if (requests.messages() != messagesBefore) {
@@ -54,6 +61,7 @@ final class InputGuard extends ChannelInboundHandlerAdapter {
             options.limits().tooLarge();
             context.fireExceptionCaught(new DecoderException("too big inline request"));
         }
+        account.add(unreadBytes - bytesBefore);
         if (commandCheck == null) {
             checkCommandLater(context);
         }

@@ -105,12 +105,13 @@ public final class RedisDoor implements AutoCloseable {
 
     /** Makes a channel speak the Redis protocol. */
     static void addHandlers(Channel client, Options options, CommandSubmitter commands, Subscriptions subscriptions) {
-        RequestDecoder requests = new RequestDecoder(options.maxRequestBytes(), options.limits());
+        BufferAccount account = options.limits().openAccount(client);
+        RequestDecoder requests = new RequestDecoder(options.maxRequestBytes(), options.limits(), account);
         client.pipeline()
-                .addLast(new InputGuard(requests, options, commands::isAuthenticated))
+                .addLast(new InputGuard(requests, options, commands::isAuthenticated, account))
                 .addLast(new RedisDecoder(InputGuard.MAX_LINE, FixedRedisMessagePool.INSTANCE, true))
                 .addLast(requests)
-                .addLast(new ClientConnection(options, commands, subscriptions));
+                .addLast(new ClientConnection(options, commands, subscriptions, account));
     }
 
     /** {@return the port on which the server listens} */

@@ -37,25 +37,6 @@ final class ReplyWriter {
         }
     }
 
-    /** {@return about how many bytes a reply needs} */
-    static long size(RedisReply reply) {
-        return switch (reply) {
-            case RedisReply.Bulk bulk -> bulk.value().length() + 16L;
-            case RedisReply.Status status -> status.text().length() + 16L;
-            case RedisReply.ErrorReply error -> error.text().length() + 16L;
-            case RedisReply.Array array -> size(array.items());
-            case RedisReply.Mapping mapping -> size(mapping.items());
-            case RedisReply.Pairs pairs -> size(pairs.items());
-            case RedisReply.Int ignored -> 16;
-            case RedisReply.Decimal ignored -> 32;
-            case RedisReply.Null ignored -> 16;
-        };
-    }
-
-    private static long size(List<? extends RedisReply> items) {
-        return 16 + items.stream().mapToLong(ReplyWriter::size).sum();
-    }
-
     /** Writes a message that is not the reply to a command. */
     static void writePush(ByteBuf output, List<? extends RedisReply> items, int version) {
         items(output, version >= 3 ? '>' : '*', items.size(), items, version);

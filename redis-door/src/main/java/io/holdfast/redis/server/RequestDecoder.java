@@ -19,12 +19,21 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
     /** Most words of one command. */
     private static final int MAX_WORDS = 100_000;
 
+    /** The heap of a word without its characters. */
+    private static final int WORD_BYTES = 48;
+
     private final int maxBytes;
     private final LimitListener limits;
-    private final List<String> words = new ArrayList<>();
+    private final BufferAccount account;
+    private List<String> words = new ArrayList<>();
     private final StringBuilder word = new StringBuilder();
     private long missingWords;
     private long bytes;
+
+    /** The memory of the command that is not complete yet, and how much of it the account knows. */
+    private long heldBytes;
+
+    private long reportedBytes;
 
     /** Whether the client broke the protocol; the connection is being closed. */
     private boolean broken;
@@ -34,7 +43,8 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
 
     private long commands;
 
-    RequestDecoder(int maxBytes, LimitListener limits) {
+    RequestDecoder(int maxBytes, LimitListener limits, BufferAccount account) {
+        this.account = account;
         this.maxBytes = maxBytes;
         this.limits = limits;
     }
@@ -67,6 +77,22 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
         }
     }
 
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        account.add(heldBytes - reportedBytes);
+        reportedBytes = heldBytes;
+        context.fireChannelReadComplete();
+    }
+
+    /** {@return the heap of a command} */
+    static long bytes(List<String> command) {
+        long sum = 0;
+        for (String part : command) {
+            sum += WORD_BYTES + part.length();
+        }
+        return sum;
+    }
+
     private void read(ChannelHandlerContext context, Object message) {
         if (message instanceof InlineCommandRedisMessage inline && missingWords == 0) {
             List<String> command = InlineCommand.split(inline.content());
@@ -85,6 +111,7 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
         } else if (message instanceof FullBulkStringRedisMessage full && full.isNull()) {
             throw new DecoderException("invalid bulk length");
         } else if (message instanceof BulkStringRedisContent part && missingWords > 0) {
+            heldBytes += part.content().readableBytes();
             word.append(part.content().toString(StandardCharsets.ISO_8859_1));
             if (part instanceof LastBulkStringRedisContent) {
                 endWord(context);
@@ -104,13 +131,15 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
 
     private void endWord(ChannelHandlerContext context) {
         words.add(word.toString());
+        heldBytes += WORD_BYTES;
         word.setLength(0);
         if (word.capacity() > 4096) {
             word.trimToSize();
         }
         if (--missingWords == 0) {
             List<String> command = List.copyOf(words);
-            words.clear();
+            words = new ArrayList<>(); // a list keeps its capacity
+            heldBytes = 0;
             commands++;
             context.fireChannelRead(command);
         }

@@ -1,5 +1,7 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.keyspace.OverBudgetException;
 import io.holdfast.redis.value.GlobPattern;
 import java.util.Map;
 import java.util.Set;
@@ -40,10 +42,19 @@ public final class Subscriptions {
     public void publish(String channel, String text) {
         byChannel.getOrDefault(channel, Set.of()).forEach(subscriber -> subscriber.receive(channel, text));
         byPattern.forEach((pattern, subscribers) -> {
-            if (GlobPattern.matches(pattern, channel)) {
-                subscribers.forEach(subscriber -> subscriber.receiveByPattern(pattern, channel, text));
+            try {
+                if (GlobPattern.matches(pattern, channel, Budget.strict())) {
+                    subscribers.forEach(subscriber -> subscriber.receiveByPattern(pattern, channel, text));
+                }
+            } catch (OverBudgetException e) {
+                subscribers.forEach(Subscriber::messagesLost);
             }
         });
+    }
+
+    /** {@return whether a connection has a subscription} */
+    public boolean hasSubscribers() {
+        return !byChannel.isEmpty() || !byPattern.isEmpty();
     }
 
     /** {@return whether a connection waits for a lock, so that {@link #released} must be called} */
@@ -68,13 +79,18 @@ public final class Subscriptions {
         remove(lockWaits, key, wait);
     }
 
-    /** {@return how many subscriptions receive the messages of a channel} */
+    /** {@return how many subscriptions receive the messages of a channel; fewer if matching takes too long} */
     long count(String channel) {
         long count = byChannel.getOrDefault(channel, Set.of()).size();
+        Budget budget = Budget.strict();
         for (Map.Entry<String, Set<Subscriber>> entry : byPattern.entrySet()) {
-            count += GlobPattern.matches(entry.getKey(), channel)
-                    ? entry.getValue().size()
-                    : 0;
+            try {
+                count += GlobPattern.matches(entry.getKey(), channel, budget)
+                        ? entry.getValue().size()
+                        : 0;
+            } catch (OverBudgetException e) {
+                break;
+            }
         }
         return count;
     }

@@ -1,7 +1,12 @@
 package io.holdfast.redis.value;
 
+import io.holdfast.core.keyspace.Budget;
+
 /** Matches patterns with {@code *}, {@code ?}, {@code [a-z]} and {@code \} as Redis does. */
 public final class GlobPattern {
+    /** The characters of a pattern that are looked at for one unit of work. */
+    private static final int STEPS_PER_UNIT = 8;
+
     private GlobPattern() {}
 
     /**
@@ -9,14 +14,23 @@ public final class GlobPattern {
      *
      * @param pattern the pattern
      * @param text the text
+     * @param budget is charged while the match proceeds
      * @return whether the whole text matches
+     * @throws io.holdfast.core.keyspace.OverBudgetException if the match takes too long
      */
-    public static boolean matches(String pattern, String text) {
+    public static boolean matches(String pattern, String text, Budget budget) {
+        long steps = 0;
         int p = 0;
         int t = 0;
         int star = -1;
         int starText = 0;
         while (t < text.length()) {
+            // A class of characters can extend to the end of the pattern.
+            steps += p < pattern.length() && pattern.charAt(p) == '[' ? pattern.length() - p : 1;
+            if (steps >= STEPS_PER_UNIT) {
+                budget.chargeWork(steps / STEPS_PER_UNIT);
+                steps %= STEPS_PER_UNIT;
+            }
             int next = p < pattern.length() && pattern.charAt(p) != '*' ? matchOne(pattern, p, text.charAt(t)) : -1;
             if (next >= 0) {
                 p = next;
@@ -31,6 +45,7 @@ public final class GlobPattern {
                 return false;
             }
         }
+        budget.chargeWork((pattern.length() - p) / STEPS_PER_UNIT);
         while (p < pattern.length() && pattern.charAt(p) == '*') {
             p++;
         }

@@ -88,6 +88,26 @@ public final class RedisNumbers {
         return value.getAsDouble();
     }
 
+    /**
+     * Estimates the work of {@link #decimal}.
+     *
+     * @param text the text
+     * @return the units of work
+     */
+    public static long workOfReading(String text) {
+        return text.length() / 2;
+    }
+
+    /**
+     * Tells whether {@link #text} writes a number quickly.
+     *
+     * @param value the number
+     * @return whether it is an integer of at most 14 digits
+     */
+    public static boolean isSmallInteger(double value) {
+        return value == Math.rint(value) && Math.abs(value) < 1e14;
+    }
+
     private static boolean isNumber(String text, boolean hexadecimal) {
         int at = 0;
         int digits = 0;
@@ -139,7 +159,7 @@ public final class RedisNumbers {
         if (value == 0) {
             return 1 / value < 0 ? "-0" : "0";
         }
-        if (value == Math.rint(value) && Math.abs(value) < 1e14) {
+        if (isSmallInteger(value)) {
             return Long.toString((long) value);
         }
         BigDecimal rounded = new BigDecimal(value)

@@ -51,6 +51,36 @@ public sealed interface RedisReply {
     /** First and second items in turn: a list of pairs in version 3 of the protocol, one flat list in version 2. */
     record Pairs(List<? extends RedisReply> items) implements RedisReply {}
 
+    /**
+     * Estimates the size of a reply, in memory and in the protocol.
+     *
+     * @param reply the reply
+     * @return its bytes
+     */
+    static long bytes(RedisReply reply) {
+        int own = 32;
+        return own
+                + switch (reply) {
+                    case Bulk bulk -> bulk.value().length();
+                    case Status status -> status.text().length();
+                    case ErrorReply error -> error.text().length();
+                    case Array array -> bytes(array.items());
+                    case Mapping mapping -> bytes(mapping.items());
+                    case Pairs pairs -> bytes(pairs.items());
+                    case Int ignored -> 0L;
+                    case Decimal ignored -> 0L;
+                    case Null ignored -> 0L;
+                };
+    }
+
+    private static long bytes(List<? extends RedisReply> items) {
+        long bytes = 0;
+        for (RedisReply item : items) {
+            bytes += bytes(item);
+        }
+        return bytes;
+    }
+
     private static String oneLine(String text) {
         return text.replace('\r', ' ').replace('\n', ' ');
     }

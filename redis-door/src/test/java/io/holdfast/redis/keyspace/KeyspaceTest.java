@@ -2,6 +2,8 @@ package io.holdfast.redis.keyspace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.keyspace.Keyspace.PublishedMessage;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
@@ -19,6 +21,12 @@ class KeyspaceTest {
     private static final class RecordingHolds implements KeyHolds {
         final List<String> calls = new ArrayList<>();
         private long token = 100;
+        int level = FeatureLevel.NEWEST;
+
+        @Override
+        public int featureLevel() {
+            return level;
+        }
 
         @Override
         public Optional<OtherHold> otherHold(String name) {
@@ -51,7 +59,7 @@ class KeyspaceTest {
     private long nowNanos;
 
     private RedisReply run(String... command) {
-        return keyspace.execute(nowNanos, List.of(command)).reply();
+        return keyspace.execute(nowNanos, List.of(command), Budget.strict()).reply();
     }
 
     private static RedisReply integer(long value) {
@@ -145,7 +153,8 @@ class KeyspaceTest {
                 .isEqualTo(error(refused + "string.format in scripts"));
         assertThat(run("EVAL", changes + "return redis.pcall(ARGV[1], 'set')", "0", "SMEMBERS"))
                 .isEqualTo(error(refused + "the command 'smembers' in scripts"));
-        Keyspace.Result endless = keyspace.execute(nowNanos, List.of("EVAL", changes + "while true do end", "0"));
+        Keyspace.Result endless =
+                keyspace.execute(nowNanos, List.of("EVAL", changes + "while true do end", "0"), Budget.strict());
         assertThat(endless.messages()).isEmpty();
         assertThat(endless.reply())
                 .isEqualTo(error("ERR script refused, nothing was changed: the script took more than 10000 steps"));
@@ -183,8 +192,9 @@ class KeyspaceTest {
         run("SET", "lock", "a");
         RedisReply.Array revisions = (RedisReply.Array) run("HOLDFAST.REVISION", "lock", "free");
         String revision = Long.toString(((RedisReply.Int) revisions.items().getFirst()).value());
+        String missing = Long.toString(((RedisReply.Int) revisions.items().getLast()).value());
         String[] exec = {
-            "HOLDFAST.EXEC", "2", "lock", revision, "free", "0", "3", "SET", "lock", "b", "2", "INCR", "lock"
+            "HOLDFAST.EXEC", "2", "lock", revision, "free", missing, "3", "SET", "lock", "b", "2", "INCR", "lock"
         };
         assertThat(run(exec))
                 .isEqualTo(new RedisReply.Array(
@@ -193,7 +203,8 @@ class KeyspaceTest {
     }
 
     @Test
-    void commands_that_need_memory_are_refused_above_the_limit() {
+    void commands_that_need_memory_are_refused_above_the_limit_of_an_older_cluster() {
+        holds.level = FeatureLevel.KEYSPACES;
         run("SET", "big", "x".repeat(100_000));
         assertThat(run("SET", "more", "x")).isEqualTo(error(CommandTable.OUT_OF_MEMORY));
         assertThat(run("EVAL", "return redis.call('set', 'more', 'x')", "0").toString())
@@ -231,7 +242,7 @@ class KeyspaceTest {
 
     @Test
     void published_messages_are_part_of_the_result() {
-        assertThat(keyspace.execute(0, List.of("EVAL", "redis.call('publish', 'c', 'free')", "0"))
+        assertThat(keyspace.execute(0, List.of("EVAL", "redis.call('publish', 'c', 'free')", "0"), Budget.strict())
                         .messages())
                 .containsExactly(new PublishedMessage("c", "free"));
     }

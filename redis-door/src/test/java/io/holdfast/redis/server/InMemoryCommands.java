@@ -1,5 +1,6 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.redis.TokenCounter;
 import io.holdfast.redis.keyspace.Keyspace;
 import io.holdfast.redis.keyspace.KeyspaceLimits;
@@ -25,7 +26,7 @@ public final class InMemoryCommands implements CommandSubmitter {
 
     @Override
     public synchronized CompletionStage<RedisReply> submit(List<String> command) {
-        Keyspace.Result result = keyspace.execute(System.nanoTime() - start, command);
+        Keyspace.Result result = keyspace.execute(System.nanoTime() - start, command, Budget.strict());
         result.messages().forEach(message -> subscriptions.publish(message.channel(), message.text()));
         return CompletableFuture.completedFuture(result.reply());
     }

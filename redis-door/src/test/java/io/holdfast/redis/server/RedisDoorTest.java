@@ -18,7 +18,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -267,7 +269,10 @@ class RedisDoorTest {
             List<String> command = new ArrayList<>(List.of("MGET"));
             command.addAll(Collections.nCopies(1_000, "big"));
             client.send(List.of(command));
-            assertThat(client.readReply()).isEqualTo(error("ERR the reply has more than 67108864 bytes"));
+            assertThat(client.readReply())
+                    .isEqualTo(
+                            error(
+                                    "ERR command refused, nothing was changed: its reply and messages have more than 8388608 bytes; send smaller commands"));
 
             client.send(Collections.nCopies(300, List.of("GET", "big")));
             for (int i = 0; i < 300; i++) {
@@ -291,6 +296,54 @@ class RedisDoorTest {
                 assertThat(client.readReply().toString()).contains("ERR Protocol error: ");
                 assertThatThrownBy(client::readReply).isInstanceOfAny(EOFException.class, IOException.class);
             }
+        }
+    }
+
+    @Test
+    void a_watch_that_fails_gets_the_error_and_stops_the_transaction() throws IOException {
+        InMemoryCommands keys = new InMemoryCommands(subscriptions);
+        AtomicInteger watches = new AtomicInteger();
+        door.close();
+        door = start(command -> command.getFirst().equals("holdfast.revision") && watches.getAndIncrement() == 0
+                ? CompletableFuture.completedFuture(error("LOADING no leader"))
+                : keys.submit(command));
+        try (RespConnection client = connect()) {
+            client.call("SET", "job", "other");
+
+            assertThat(client.call("WATCH", "job")).isEqualTo(error("LOADING no leader"));
+            client.call("MULTI");
+            client.call("DEL", "job");
+            assertThat(client.call("EXEC")).isEqualTo(RedisReply.NULL_ARRAY);
+
+            assertThat(client.call("WATCH", "job")).isEqualTo(RedisReply.OK);
+            client.call("MULTI");
+            client.call("DEL", "job");
+            assertThat(client.call("EXEC")).isEqualTo(new RedisReply.Array(List.of(new RedisReply.Int(1))));
+        }
+    }
+
+    @Test
+    void a_subscriber_gets_no_messages_that_the_node_replays_from_its_log() throws IOException {
+        AtomicInteger replayed = new AtomicInteger();
+        door.close();
+        door = start(new CommandSubmitter() {
+            @Override
+            public CompletionStage<RedisReply> submit(List<String> command) {
+                subscriptions.publish("c", hasCaughtUp() ? "new" : "old");
+                return CompletableFuture.completedFuture(RedisReply.OK);
+            }
+
+            @Override
+            public boolean hasCaughtUp() {
+                return replayed.incrementAndGet() > 3;
+            }
+        });
+        try (RespConnection subscriber = connect();
+                RespConnection other = connect()) {
+            assertThat(subscriber.call("SUBSCRIBE", "c")).isEqualTo(confirmation("subscribe", "c", 1));
+            other.call("GET", "a");
+
+            assertThat(subscriber.readReply()).isEqualTo(RedisReply.strings(List.of("message", "c", "new")));
         }
     }
 }

@@ -77,6 +77,7 @@ record SimulatedAcquire(
             case Outcome.TooLate it -> end(Answer.UNKNOWN, "too late");
             case Outcome.AlreadyAnswered it -> end(Answer.UNKNOWN, "already answered");
             case Outcome.LimitReached it -> end(Answer.UNKNOWN, "limit reached");
+            case Outcome.Deferred it -> end(Answer.UNKNOWN, "deferred");
             case Outcome.FeatureLevelTooLow it -> end(Answer.UNKNOWN, "feature level too low");
             case Outcome.NoSuchSession it -> end(Answer.UNKNOWN, "the session is over");
             case Outcome other -> end(Answer.NO, other.getClass().getSimpleName());

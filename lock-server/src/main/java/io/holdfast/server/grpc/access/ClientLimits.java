@@ -122,6 +122,11 @@ public final class ClientLimits {
         }
     }
 
+    /** {@return whether {@link #countRequest} can refuse a request} */
+    public boolean limitsRequests() {
+        return maxRequests.isPresent();
+    }
+
     /** {@return how often the clients of a port have reached its limits} */
     public PortCounts counts(Port port) {
         return counts.computeIfAbsent(port, it -> new PortCounts());

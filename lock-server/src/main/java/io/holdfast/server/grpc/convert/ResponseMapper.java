@@ -360,6 +360,7 @@ public final class ResponseMapper {
                         ErrorReason.ALREADY_ANSWERED,
                         "the client has reported that it received the answer to this request");
             case Outcome.LimitReached it -> ApiException.limit(it.what(), it.limit());
+            case Outcome.Deferred it -> throw new IllegalArgumentException("the proposer answers no deferred command");
             case Outcome.FeatureLevelTooLow it ->
                 ApiException.because(
                         ErrorReason.FEATURE_LEVEL_TOO_LOW,

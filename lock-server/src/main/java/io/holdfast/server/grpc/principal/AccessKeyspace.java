@@ -7,6 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.Digest;
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
@@ -63,6 +64,9 @@ public final class AccessKeyspace implements HostedKeyspace {
     private static final int PRINCIPAL_BYTES = 320;
 
     private static final int PART_BYTES = 160;
+
+    /** The units of work for each principal, token and permission in the policy. */
+    private static final int WORK_PER_ELEMENT = 10;
 
     /** How the ids of snapshot records begin. */
     private static final String PRINCIPAL = "principal:";
@@ -140,7 +144,14 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     @Override
-    public Outcome.KeyspaceReply execute(long leaseTimeNanos, String command) {
+    public Outcome.KeyspaceReply execute(long leaseTimeNanos, String command, Budget budget) {
+        // A change builds the whole policy again. The limits on principals bound that work, and the charge never
+        // exceeds the budget, because an administrator must always be able to withdraw a token.
+        long elements = 0;
+        for (Principal principal : principals.values()) {
+            elements += 1L + principal.getTokensCount() + principal.getPermissionsCount();
+        }
+        budget.chargeWork(Math.min(WORK_PER_ELEMENT * elements, Budget.MAX_WORK));
         String[] parts = command.split(" ", 3);
         ChangeAccessRequest change;
         try {

@@ -1,0 +1,57 @@
+package io.holdfast.core.keyspace;
+
+import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.FeatureLevel;
+
+/**
+ * Executes the keyspace commands of one log entry until they have used the budget of the entry (invariant I8).
+ *
+ * <p>Each command that starts gets a whole {@link Budget}, so its result does not depend on the other commands of the
+ * entry. All commands after the one that exhausts the entry's budget are deferred, which keeps their order.
+ */
+public final class EntryBudget {
+    /** The work after which an entry starts no further command of a keyspace. */
+    public static final long MAX_WORK = 1_000_000;
+
+    /** The bytes of replies and messages after which an entry starts no further command of a keyspace. */
+    public static final long MAX_OUTPUT = 4L << 20;
+
+    /** Below {@link FeatureLevel#BUDGETS} all commands run, and output above this size is dropped. */
+    private static final long OUTPUT_CEILING = 32L << 20;
+
+    /** A reply of this size is never dropped. */
+    private static final long SMALL_OUTPUT = 4 << 10;
+
+    private static final int BYTES_PER_MESSAGE = 48;
+
+    private long work;
+    private long output;
+
+    /** Creates the budget of the next entry. */
+    public EntryBudget() {}
+
+    /**
+     * Executes a command, unless the budget is used up.
+     *
+     * @param keyspace the keyspace of the command
+     * @param featureLevel the feature level of the store
+     * @param leaseTimeNanos the lease time of the entry
+     * @param command the encoded command
+     * @return the reply of the keyspace, or {@link Outcome.Deferred}
+     */
+    public Outcome execute(HostedKeyspace keyspace, int featureLevel, long leaseTimeNanos, String command) {
+        boolean isStrict = featureLevel >= FeatureLevel.BUDGETS;
+        if (isStrict && (work >= MAX_WORK || output >= MAX_OUTPUT)) {
+            return new Outcome.Deferred();
+        }
+        Budget budget = isStrict ? Budget.strict() : Budget.lenient(Math.max(SMALL_OUTPUT, OUTPUT_CEILING - output));
+        Outcome.KeyspaceReply reply = keyspace.execute(leaseTimeNanos, command, budget);
+        work += budget.work();
+        // The real size, so that the limit of the entry also holds for a keyspace that charges too little.
+        output += reply.reply().length();
+        for (String message : reply.messages()) {
+            output += BYTES_PER_MESSAGE + message.length();
+        }
+        return reply;
+    }
+}

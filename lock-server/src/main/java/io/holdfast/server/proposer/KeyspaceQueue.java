@@ -1,0 +1,139 @@
+package io.holdfast.server.proposer;
+
+import io.holdfast.core.command.Command;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keyspace commands that wait for a log entry. Not thread safe.
+ *
+ * <p>Their cost is unknown before they run, so clients take turns: a client with many or expensive commands delays
+ * another one by one command per turn. The commands of one client keep their order. Clients whose next command renews
+ * or releases a lock have a line of their own, which gets every second turn.
+ */
+final class KeyspaceQueue {
+    /** The fewest commands that an entry takes, however many were deferred before. */
+    private static final int MIN_WINDOW = 16;
+
+    /** Above this number of waiting commands, the next entry may not have room for all. */
+    private static final int BACKLOG = 256;
+
+    private static final class ClientCommands {
+        final Deque<PendingOperation.Write> commands = new ArrayDeque<>(2);
+        boolean isFirstExamined;
+    }
+
+    private final SequencedMap<Object, ClientCommands> holders = new LinkedHashMap<>();
+    private final SequencedMap<Object, ClientCommands> others = new LinkedHashMap<>();
+    private int size;
+    private boolean isHoldersTurn;
+    private boolean startsWithHolders;
+
+    /** The most commands for the next entry. Keeps commands out of the log that would only be deferred again. */
+    private int window = Integer.MAX_VALUE;
+
+    private int taken;
+
+    int size() {
+        return size;
+    }
+
+    void add(PendingOperation.Write write) {
+        ClientCommands client = holders.get(write.client());
+        if (client == null) {
+            client = others.computeIfAbsent(write.client(), it -> new ClientCommands());
+        }
+        client.commands.add(write);
+        size++;
+    }
+
+    /** Starts the next entry. The lines take turns at its first place, which is the only one that is sure to run. */
+    void startEntry() {
+        startsWithHolders = !startsWithHolders;
+        isHoldersTurn = startsWithHolders;
+        taken = 0;
+    }
+
+    private SequencedMap<Object, ClientCommands> line() {
+        return others.isEmpty() || (isHoldersTurn && !holders.isEmpty()) ? holders : others;
+    }
+
+    /** {@return the next command for this entry; null if there is none} */
+    PendingOperation.@Nullable Write peek() {
+        return size == 0 || taken >= window
+                ? null
+                : line().firstEntry().getValue().commands.element();
+    }
+
+    /** Removes the command that {@link #peek} has returned. Its client goes to the end of the line. */
+    PendingOperation.Write remove() {
+        Map.Entry<Object, ClientCommands> first = line().pollFirstEntry();
+        ClientCommands client = first.getValue();
+        PendingOperation.Write write = client.commands.remove();
+        client.isFirstExamined = false;
+        if (!client.commands.isEmpty()) {
+            others.putLast(first.getKey(), client);
+        }
+        isHoldersTurn = !isHoldersTurn;
+        size--;
+        taken++;
+        return write;
+    }
+
+    /**
+     * Takes back the commands that the last entry has deferred, and finds the clients that have priority.
+     *
+     * @param deferred the commands in the order of the entry
+     * @param isFromHolder tells whether a command renews or releases a lock
+     */
+    void entryApplied(List<PendingOperation.Write> deferred, Predicate<Command.OnKeyspace> isFromHolder) {
+        window =
+                Math.clamp(2L * (deferred.isEmpty() ? window : taken - deferred.size()), MIN_WINDOW, Integer.MAX_VALUE);
+        for (PendingOperation.Write write : deferred.reversed()) {
+            ClientCommands client = holders.remove(write.client());
+            if (client == null) {
+                client = others.getOrDefault(write.client(), new ClientCommands());
+            }
+            client.commands.addFirst(write);
+            client.isFirstExamined = false;
+            others.putFirst(write.client(), client);
+            size++;
+        }
+        // Without a backlog, the next entry takes all commands anyway.
+        if (!deferred.isEmpty() || size > Math.min(window, BACKLOG)) {
+            moveHoldersAhead(isFromHolder);
+        }
+    }
+
+    private void moveHoldersAhead(Predicate<Command.OnKeyspace> isFromHolder) {
+        Iterator<Map.Entry<Object, ClientCommands>> line = others.entrySet().iterator();
+        while (line.hasNext()) {
+            Map.Entry<Object, ClientCommands> next = line.next();
+            ClientCommands client = next.getValue();
+            if (!client.isFirstExamined) {
+                client.isFirstExamined = true;
+                if (isFromHolder.test(
+                        (Command.OnKeyspace) client.commands.element().command())) {
+                    holders.put(next.getKey(), client);
+                    line.remove();
+                }
+            }
+        }
+    }
+
+    /** Moves all commands to a list. */
+    void drainTo(List<PendingOperation> all) {
+        holders.values().forEach(client -> all.addAll(client.commands));
+        others.values().forEach(client -> all.addAll(client.commands));
+        holders.clear();
+        others.clear();
+        size = 0;
+    }
+}

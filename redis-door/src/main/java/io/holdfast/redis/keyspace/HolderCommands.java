@@ -1,0 +1,71 @@
+package io.holdfast.redis.keyspace;
+
+import io.holdfast.redis.value.RedisNumbers;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognizes renewals and releases, which are exempt from rate limits and have priority under overload. The Redis
+ * protocol has no commands for them, so this class knows what lock libraries send.
+ */
+public final class HolderCommands {
+    /** Renewals and releases are short. The limit keeps the check quick. */
+    static final int MAX_BYTES = 8 << 10;
+
+    private static final List<String> ALWAYS = List.of("expire", "pexpire", "del", "unlink", "getdel", "hdel");
+
+    private HolderCommands() {}
+
+    /**
+     * Tells whether a command can only renew or release, whoever sends it.
+     *
+     * @param command its name and arguments
+     * @return whether it changes an expiry or deletes, or is a transaction of such commands
+     */
+    public static boolean renewsOrReleases(List<String> command) {
+        String name = CommandTable.lowerCase(command.getFirst());
+        if (!name.equals("holdfast.exec")) {
+            return ALWAYS.contains(name);
+        }
+        long at = 2 + 2 * number(command, 1);
+        while (at >= 2
+                && at + 1 < command.size()
+                && ALWAYS.contains(CommandTable.lowerCase(command.get((int) at + 1)))) {
+            at += 1 + Math.max(1, number(command, (int) at));
+            if (at == command.size()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static long number(List<String> command, int index) {
+        return index < command.size()
+                ? Math.clamp(RedisNumbers.integer(command.get(index)).orElse(-1), -1, command.size())
+                : -1;
+    }
+
+    /**
+     * Tells whether a command names a key together with its owner: the value of a string, or a field of a hash.
+     *
+     * @param values returns the value of a key; null if there is none
+     */
+    static boolean namesOwner(List<String> command, Function<String, @Nullable StoredValue> values) {
+        String name = CommandTable.lowerCase(command.getFirst());
+        boolean isScript = name.equals("eval") || name.equals("evalsha");
+        // SET NX and SETNX can only acquire.
+        boolean canRenew = name.equals("holdfast.lock")
+                || (name.equals("set") && command.stream().noneMatch("nx"::equalsIgnoreCase));
+        int key = isScript ? 3 : 1;
+        if (!(isScript ? number(command, 2) > 0 : canRenew) || command.size() <= key + 1) {
+            return false;
+        }
+        List<String> others = command.subList(key + 1, command.size());
+        return switch (values.apply(command.get(key))) {
+            case StoredValue.Text text -> others.contains(text.value());
+            case StoredValue.Hash hash -> others.stream().anyMatch(hash.fields::containsKey);
+            case null, default -> false;
+        };
+    }
+}

@@ -1,0 +1,82 @@
+package io.holdfast.redis.keyspace;
+
+import io.holdfast.core.keyspace.Budget;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Estimates what a request costs, and checks that it leaves its values and the store within their limits. */
+final class RequestLimits {
+    /** The most heap of one value, from feature level 5 on. Its snapshot record and its reply are built in one piece. */
+    static final long MAX_VALUE_BYTES = Budget.MAX_OUTPUT;
+
+    /** About what the hold of a key takes from {@link KeyHolds#freeBytes}, without its name. */
+    private static final int HOLD_BYTES = 384;
+
+    /** An upper estimate of the heap that one argument of a command becomes, without its characters. */
+    private static final int ARGUMENT_BYTES = 256;
+
+    private RequestLimits() {}
+
+    /**
+     * Tells whether a single command stays within all limits, whatever it does to the value of its key. Its reply is
+     * never larger than that value, and the remaining work is enough to visit all its elements.
+     */
+    static boolean isSureToFit(
+            List<String> command, Map<String, StoredKey> keys, long freeBytes, long bytesPerAccessCheck) {
+        RedisCommand found = CommandTable.COMMANDS.get(CommandTable.lowerCase(command.getFirst()));
+        StoredKey key = command.size() > 1 ? keys.get(command.get(1)) : null;
+        if (found == null || key == null) {
+            return false;
+        }
+        long growth = found.needsMemory() ? argumentBytes(command) : 0;
+        return growth <= freeBytes
+                && key.value.heapBytes() + growth <= MAX_VALUE_BYTES
+                && argumentWork(command, bytesPerAccessCheck) < Budget.MAX_WORK / 4;
+    }
+
+    /** {@return the error if the request has made a value or the store larger than it may be} */
+    static Optional<String> exceededLimit(
+            Map<String, @Nullable StoredKey> before, Map<String, StoredKey> keys, long freeBytes) {
+        long growth = 0;
+        for (Map.Entry<String, @Nullable StoredKey> change : before.entrySet()) {
+            StoredKey old = change.getValue();
+            StoredKey now = keys.get(change.getKey());
+            long grown = bytesWithHold(now) - bytesWithHold(old);
+            if (now != null && grown > 0 && now.value.heapBytes() > MAX_VALUE_BYTES) {
+                return Optional.of("ERR " + Keyspace.LIMIT_REACHED + "the value of a key can take at most "
+                        + MAX_VALUE_BYTES + " bytes of memory; nothing was changed");
+            }
+            growth += grown;
+        }
+        return growth <= freeBytes
+                ? Optional.empty()
+                : Optional.of(Keyspace.STORE_FULL + "the command needs " + growth + " bytes, and the store has "
+                        + freeBytes + " left; nothing was changed. Delete keys, or raise the limit store-mib");
+    }
+
+    private static long bytesWithHold(@Nullable StoredKey key) {
+        return key == null ? 0 : key.countedHeapBytes + HOLD_BYTES + 2L * key.name.length();
+    }
+
+    /** {@return the most heap that the arguments of a command can become} */
+    static long argumentBytes(List<String> command) {
+        long bytes = 0;
+        for (String word : command) {
+            bytes += ARGUMENT_BYTES + 2L * word.length();
+        }
+        return bytes;
+    }
+
+    /** Each argument can be parsed as a number, and can cause a lookup of itself or of the first key. */
+    static long argumentWork(List<String> command, long bytesPerAccessCheck) {
+        long lookup =
+                4 + (bytesPerAccessCheck + (command.size() > 1 ? command.get(1).length() : 0)) / 32;
+        long units = 0;
+        for (String word : command) {
+            units += lookup + word.length() / 8;
+        }
+        return units;
+    }
+}

@@ -1,0 +1,134 @@
+package io.holdfast.redis.server;
+
+import io.holdfast.redis.value.RedisReply;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replies of one connection in the order of their commands. Published messages keep their place among them. Used
+ * only by the thread of the connection.
+ *
+ * <p>The size of a reply is unknown until its command has run. So the number of commands under way starts small, grows
+ * while replies are small, and falls after a large one.
+ */
+final class ReplyQueue {
+    /** The most commands that wait for their replies. */
+    static final int MAX_PENDING = 1_000;
+
+    private static final int FIRST_WINDOW = 16;
+
+    /** No further command runs while the known replies have this many bytes. */
+    private static final long MAX_KNOWN_BYTES = 4L << 20;
+
+    /** Bytes after which a buffer with replies is sent. */
+    private static final int OUTPUT_CHUNK = 64 << 10;
+
+    private final BufferAccount account;
+    private final Deque<PendingReply> pending = new ArrayDeque<>();
+    private int window = FIRST_WINDOW;
+    private int unknown;
+    private long knownBytes;
+
+    /** A reply that may not be known yet. */
+    final class PendingReply {
+        private @Nullable RedisReply reply;
+        private long bytes;
+        private boolean isPush;
+        private boolean closesConnection;
+
+        /** Sets the reply to a command that was submitted. */
+        void set(RedisReply result) {
+            // Only a full window has shown that the client needs a larger one.
+            int wanted = pending.size() >= window / 2 ? window + 1 : window;
+            unknown--;
+            keep(result);
+            window = Math.clamp(MAX_KNOWN_BYTES / bytes, 1, Math.min(wanted, MAX_PENDING));
+        }
+
+        private void keep(RedisReply result) {
+            reply = result;
+            bytes = RedisReply.bytes(result);
+            knownBytes += bytes;
+            account.add(bytes);
+        }
+    }
+
+    ReplyQueue(BufferAccount account) {
+        this.account = account;
+    }
+
+    int size() {
+        return pending.size();
+    }
+
+    /** {@return whether another command can run} */
+    boolean hasRoom() {
+        return pending.size() < MAX_PENDING && unknown < window && knownBytes < MAX_KNOWN_BYTES;
+    }
+
+    /** Keeps the place for a reply that is not known yet. */
+    PendingReply reserve() {
+        unknown++;
+        pending.add(new PendingReply());
+        return pending.getLast();
+    }
+
+    void add(RedisReply reply) {
+        pending.add(new PendingReply());
+        pending.getLast().keep(reply);
+    }
+
+    /** Adds a message that is not the reply to a command. */
+    void push(RedisReply message) {
+        add(message);
+        pending.getLast().isPush = true;
+    }
+
+    /** Adds a reply after which the connection is closed. */
+    void addLast(RedisReply reply) {
+        add(reply);
+        pending.getLast().closesConnection = true;
+    }
+
+    /** Sends the replies that are known, up to the first that is not, as fast as the client reads them. */
+    void send(ChannelHandlerContext context, int version) {
+        boolean written = false;
+        while (isNextKnown() && context.channel().isWritable()) {
+            ByteBuf output = context.alloc().buffer();
+            boolean close = false;
+            long freed = 0;
+            while (!close && isNextKnown() && output.readableBytes() < OUTPUT_CHUNK) {
+                PendingReply next = pending.remove();
+                RedisReply reply = Objects.requireNonNull(next.reply);
+                if (next.isPush && reply instanceof RedisReply.Array array) {
+                    ReplyWriter.writePush(output, array.items(), version);
+                } else {
+                    ReplyWriter.write(output, reply, version);
+                }
+                freed += next.bytes;
+                close = next.closesConnection;
+            }
+            knownBytes -= freed;
+            long unsent = output.capacity();
+            account.add(unsent - freed);
+            ChannelFuture sent = context.write(output).addListener(done -> account.add(-unsent));
+            written = true;
+            if (close) {
+                sent.addListener(ChannelFutureListener.CLOSE);
+            }
+        }
+        if (written) {
+            context.flush();
+        }
+    }
+
+    private boolean isNextKnown() {
+        return !pending.isEmpty() && pending.element().reply != null;
+    }
+}

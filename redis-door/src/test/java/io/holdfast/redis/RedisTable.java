@@ -1,0 +1,109 @@
+package io.holdfast.redis;
+
+import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.Limits;
+import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.Position;
+import io.holdfast.core.model.RequestId;
+import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.redis.keyspace.ReplicatedKeyspace;
+import io.holdfast.redis.value.RedisReply;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+
+/** A lock table with the Redis keyspace, at a chosen feature level. */
+final class RedisTable {
+    static final long SECOND = 1_000_000_000L;
+
+    LockTable table = new LockTable(Limits.DEFAULT, List.of(ReplicatedKeyspace.TYPE));
+    long nowNanos;
+    private long requests;
+
+    RedisTable(int featureLevel) {
+        apply(List.of(new Command.RaiseFeatureLevel(featureLevel)));
+    }
+
+    List<Outcome> apply(List<Command> entry) {
+        return table.apply(new Position(table.appliedIndex() + 1, nowNanos, 1), entry)
+                .outcomes();
+    }
+
+    static Command command(List<String> words) {
+        return new Command.OnKeyspace("redis", ReplicatedKeyspace.encode(words));
+    }
+
+    static RedisReply reply(Outcome outcome) {
+        return ReplicatedKeyspace.decodeReply(((Outcome.KeyspaceReply) outcome).reply());
+    }
+
+    RedisReply run(List<String> words) {
+        return reply(apply(List.of(command(words))).getFirst());
+    }
+
+    RedisReply run(String... words) {
+        return run(List.of(words));
+    }
+
+    /** Runs a command for a principal that can read locks with one prefix, and acquire those with some. */
+    RedisReply runAs(String readable, List<String> writable, String... words) {
+        return run(ReplicatedKeyspace.restrict(List.of(words), List.of(readable), writable, "shop"));
+    }
+
+    long number(String... words) {
+        return ((RedisReply.Int) run(words)).value();
+    }
+
+    static String error(RedisReply reply) {
+        return reply instanceof RedisReply.ErrorReply error ? error.text() : "no error";
+    }
+
+    /** {@return the request for a transaction without watched keys} */
+    static List<String> transaction(List<List<String>> commands) {
+        List<String> words = new ArrayList<>(List.of("holdfast.exec", "0"));
+        for (List<String> command : commands) {
+            words.add(Integer.toString(command.size()));
+            words.addAll(command);
+        }
+        return words;
+    }
+
+    /** {@return a command whose last argument is repeated} */
+    static List<String> repeating(int times, String... words) {
+        List<String> all = new ArrayList<>(List.of(words));
+        all.addAll(Collections.nCopies(times - 1, words[words.length - 1]));
+        return all;
+    }
+
+    RequestIdentity.Identified request() {
+        return new RequestIdentity.Identified(new RequestId(0, ++requests), nowNanos);
+    }
+
+    /** Takes a lock as a client that does not use the Redis protocol. */
+    void acquire(String name, String owner) {
+        apply(List.of(
+                new Command.Acquire(new LeaseOwner.OneShot(owner), new LockName(name), request(), 60 * SECOND, 0, "")));
+    }
+
+    /** {@return the records of all keys} */
+    List<Map.Entry<String, String>> keys() {
+        List<Map.Entry<String, String>> keys = new ArrayList<>();
+        table.keyspace(ReplicatedKeyspace.TYPE).records().forEach(keys::add);
+        keys.removeIf(record -> !record.getKey().startsWith("key:"));
+        return keys;
+    }
+
+    long bytes() {
+        return table.keyspace(ReplicatedKeyspace.TYPE).bytes();
+    }
+
+    /** Continues from a snapshot. */
+    void restart() {
+        table = LockTable.restore(
+                Limits.DEFAULT, table.takeChanges().store(), table.images(), List.of(ReplicatedKeyspace.TYPE));
+    }
+}
