@@ -2,6 +2,7 @@ package io.holdfast.server.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -15,13 +16,16 @@ import io.holdfast.server.grpc.convert.StatusMapper;
 import io.holdfast.server.http.StaticFiles.StaticFile;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.WatchRequest;
 import io.holdfast.v1.WatchServiceGrpc;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -71,6 +75,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     private static final int CLOSE_SECONDS = 2;
 
+    /** The heap of a decoded request that waits, without its bytes. */
+    private static final int REQUEST_BYTES = 1 << 10;
+
+    /** How long a request can wait for a lock or for events after the client has closed its sending side. */
+    private static final int HALF_CLOSED_MILLIS = 500;
+
     private final HttpSite site;
     private final Duration timeout;
 
@@ -81,6 +91,22 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     private boolean hasSentRequest;
     private boolean isBusy;
     private boolean isClosing;
+
+    /** Whether a request has said that it is the last one. Later ones are not executed (RFC 9112, section 9.6). */
+    private boolean hasLastRequest;
+
+    private boolean isInputClosed;
+
+    /** Whether the next request waits until the client has read the previous answer. */
+    private boolean waitsForReader;
+
+    // About the request that is being answered.
+    private boolean isHead;
+    private boolean canBeChunked;
+    private boolean canWait;
+
+    /** The part of {@link #heldBytes} that belongs to a request that is not complete. */
+    private int partBytes;
 
     /** Whether another thread has a request body. The body counts as held until then, even if the client has gone. */
     private boolean isParsing;
@@ -101,8 +127,29 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         context = added;
     }
 
+    /** {@return whether a request is being answered} */
+    boolean isBusy() {
+        return isBusy;
+    }
+
+    /** {@return whether the response that is being written must have no body} */
+    boolean isAnsweringHead() {
+        return isHead;
+    }
+
+    /** {@return whether further requests can follow on this connection} */
+    boolean acceptsRequests() {
+        return !hasLastRequest && !isClosing;
+    }
+
     /** Reports that a part of a request has arrived. The rest must follow in time. */
     void partArrived(int bytes) {
+        partBytes += bytes;
+        hold(bytes);
+        startTimeout();
+    }
+
+    private void hold(int bytes) {
         heldBytes += bytes;
         if (site.heldBytes().addAndGet(bytes) > site.maxHeldBytes()) {
             refuseAndClose(new ProblemDetails(
@@ -114,8 +161,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                     true,
                     List.of(),
                     Map.of()));
-            return;
         }
+    }
+
+    private void startTimeout() {
         if (!isBusy && !isClosing && requestTimeout == null) {
             requestTimeout =
                     client().executor().schedule(this::refuseAsSlow, timeout.toMillis(), TimeUnit.MILLISECONDS);
@@ -139,10 +188,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     void refuseAndClose(ProblemDetails problem) {
         ChannelHandlerContext client = client();
         stopTimeout();
-        if (isClosing) {
+        if (!acceptsRequests()) {
             return;
         }
         if (isBusy) {
+            isClosing = true;
             client.close(); // the client would take this for the answer to its previous request
             return;
         }
@@ -167,10 +217,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     @Override
     protected void channelRead0(ChannelHandlerContext client, FullHttpRequest request) {
-        if (isClosing) {
+        if (!acceptsRequests()) {
             return;
         }
         stopTimeout();
+        partBytes = 0;
         hasSentRequest = true;
         if (request.decoderResult().isFailure()) {
             if (request.decoderResult().cause() instanceof TooLongFrameException) {
@@ -184,14 +235,19 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                     "this port serves HTTP/1.1; gRPC clients need the client port"));
         } else if (isBusy) {
             next.add(request.retain());
+            hold(REQUEST_BYTES);
+            hasLastRequest = !HttpUtil.isKeepAlive(request);
             client.channel().config().setAutoRead(false);
         } else {
             isBusy = true;
+            hasLastRequest = !HttpUtil.isKeepAlive(request);
             answer(client, request);
         }
     }
 
     private void answer(ChannelHandlerContext client, FullHttpRequest request) {
+        isHead = request.method().equals(HttpMethod.HEAD);
+        canBeChunked = !request.protocolVersion().equals(HttpVersion.HTTP_1_0);
         try {
             InetAddress local = ((InetSocketAddress) client.channel().localAddress()).getAddress();
             Optional<ProblemDetails> refusal = BrowserGuard.checkHost(request, local);
@@ -281,7 +337,26 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     private void start(HttpHeaders headers, HttpRoute route, Message.Builder message) {
         ApiExchange started = exchange(client().channel(), headers, route, message);
         exchange = started;
+        FieldDescriptor wait = message.getDescriptorForType().findFieldByName("wait_ms");
+        canWait = started instanceof HttpEventStream || (wait != null && message.hasField(wait));
         started.start(headers(headers), message.build());
+        endWaitIfInputIsClosed();
+    }
+
+    /**
+     * Limits a wait after the client has closed its sending side. That looks the same as a client that has gone, which
+     * must not keep waiting for a lock. All other requests are answered.
+     */
+    private void endWaitIfInputIsClosed() {
+        ApiExchange waiting = exchange;
+        if (isInputClosed && canWait && waiting != null) {
+            Runnable end = () -> {
+                if (waiting.equals(exchange)) {
+                    client().close();
+                }
+            };
+            client().executor().schedule(end, HALF_CLOSED_MILLIS, TimeUnit.MILLISECONDS);
+        }
     }
 
     private static Map<String, List<String>> parameters(QueryStringDecoder uri) {
@@ -306,7 +381,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         if (route.rpc() == WatchServiceGrpc.getWatchMethod()) {
             Optional.ofNullable(headers.get(HttpEventStream.LAST_EVENT_ID))
                     .ifPresent(id -> HttpEventStream.resume(message, id));
-            return new HttpEventStream(this, client, method, site.latestEvents());
+            return new HttpEventStream(this, client, method, (WatchRequest) message.build(), site.latestEvents());
         }
         if (route.rpc() == ClusterServiceGrpc.getBackupMethod()) {
             return new BackupDownload(this, client, method);
@@ -438,7 +513,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         HttpResponse response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
         setHeaders(response, type);
         response.headers().add(more);
-        HttpUtil.setTransferEncodingChunked(response, true);
+        // HTTP/1.0 has no chunks: the end of the connection is the end of the response.
+        HttpUtil.setTransferEncodingChunked(response, canBeChunked);
         client().write(response);
     }
 
@@ -475,21 +551,39 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     private void releaseBytes() {
         site.heldBytes().addAndGet(-heldBytes);
         heldBytes = 0;
+        partBytes = 0;
+    }
+
+    private void closeAfterWriting() {
+        client().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
     }
 
     private void finished() {
         exchange = null;
+        isHead = false;
+        waitsForReader = !client().channel().isWritable();
+        if (waitsForReader) {
+            return;
+        }
         FullHttpRequest request = next.poll();
         if (request == null) {
             isBusy = false;
-            releaseBytes();
+            site.heldBytes().addAndGet(partBytes - heldBytes);
+            heldBytes = partBytes;
+            if (isInputClosed) {
+                closeAfterWriting();
+            } else if (partBytes > 0) {
+                startTimeout();
+            }
             client().channel().config().setAutoRead(true);
             return;
         }
         // Later, because many requests can wait that are answered at once.
         run(() -> {
             try {
-                answer(client(), request);
+                if (client().channel().isActive()) {
+                    answer(client(), request);
+                }
             } finally {
                 request.release();
             }
@@ -500,6 +594,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     public void channelWritabilityChanged(ChannelHandlerContext client) {
         if (exchange != null && client.channel().isWritable()) {
             exchange.ready();
+        } else if (waitsForReader && client.channel().isWritable()) {
+            finished();
         }
     }
 
@@ -517,7 +613,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         }
     }
 
-    /** Closes a connection that nobody uses. */
+    /** Closes a connection that nobody uses, or on which nothing more arrives. */
     @Override
     public void userEventTriggered(ChannelHandlerContext client, Object event) {
         if (event instanceof IdleStateEvent && !isBusy) {
@@ -525,6 +621,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                 counts().tooSlow().increment();
             }
             client.close();
+        } else if (event instanceof ChannelInputShutdownEvent) {
+            isInputClosed = true;
+            if (isBusy) {
+                endWaitIfInputIsClosed();
+            } else {
+                closeAfterWriting();
+            }
         }
     }
 

@@ -3,29 +3,33 @@ package io.holdfast.server.http;
 import io.grpc.ServerServiceDefinition;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.grpc.access.ClientLimits;
+import io.holdfast.server.grpc.access.ConnectionBuffers;
 import io.holdfast.server.grpc.access.DoorSecurity;
 import io.holdfast.server.grpc.access.LimitedServerChannel;
 import io.holdfast.server.metrics.StatusPages;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpMessage;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
+import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.handler.timeout.WriteTimeoutHandler;
+import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -36,6 +40,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /** The HTTP server of a node. Nothing blocks its threads, and a request that waits for a lock needs none. */
 public final class HttpDoor implements AutoCloseable {
@@ -44,7 +49,7 @@ public final class HttpDoor implements AutoCloseable {
 
     private static final int THREADS = 2;
 
-    /** All requests that have not been answered yet must fit into the memory of this many requests of the maximum size. */
+    /** All requests that have not been answered yet must fit into the memory of this many requests of the maximum size, and into 32 MiB. */
     private static final int MAX_LARGE_REQUESTS = 64;
 
     private static final int IDLE_SECONDS = 75;
@@ -96,9 +101,12 @@ public final class HttpDoor implements AutoCloseable {
                 security,
                 workers,
                 largeBodyParser,
-                (long) MAX_LARGE_REQUESTS * options.maxRequestBytes(),
+                Math.min(
+                        MAX_LARGE_REQUESTS * (long) options.maxRequestBytes(),
+                        Math.max(ConnectionBuffers.MAX_BYTES, 2L * options.maxRequestBytes())),
                 new AtomicLong(),
                 new AtomicReference<>());
+        ConnectionBuffers unsent = new ConnectionBuffers(ConnectionBuffers.MAX_BYTES);
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(threads)
                 .channelFactory(() -> new LimitedServerChannel(
@@ -107,10 +115,11 @@ public final class HttpDoor implements AutoCloseable {
                         security.access().limits()))
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel client) {
-                        addHandlers(client, site, options);
+                        addHandlers(client, site, options, unsent);
                     }
                 });
         ChannelFuture bound = bootstrap
@@ -125,7 +134,7 @@ public final class HttpDoor implements AutoCloseable {
         return new HttpDoor(threads, executors, bound.channel());
     }
 
-    private static void addHandlers(Channel client, HttpSite site, Options options) {
+    private static void addHandlers(Channel client, HttpSite site, Options options, ConnectionBuffers unsent) {
         HttpConnection connection = new HttpConnection(site, options.requestTimeout());
         ChannelPipeline handlers = client.pipeline();
         site.security()
@@ -134,16 +143,16 @@ public final class HttpDoor implements AutoCloseable {
                 .ifPresent(handlers::addLast);
         handlers.addLast(new IdleStateHandler(0, 0, IDLE_SECONDS))
                 .addLast(new WriteTimeoutHandler(READ_SECONDS))
-                .addLast(new ChannelInboundHandlerAdapter() {
-                    @Override
-                    public void channelRead(ChannelHandlerContext client, Object bytes) {
-                        connection.partArrived(((ByteBuf) bytes).readableBytes());
-                        client.fireChannelRead(bytes);
-                    }
-                })
-                .addLast(new HttpServerCodec(new HttpDecoderConfig()
+                .addLast(new ByteCounter(connection, unsent.open(client, connection.counts())))
+                .addLast(new StrictRequestDecoder(new HttpDecoderConfig()
                         .setMaxInitialLineLength(MAX_LINE_BYTES)
                         .setMaxHeaderSize(MAX_HEADER_BYTES)))
+                .addLast(new HttpResponseEncoder() {
+                    @Override
+                    protected boolean isContentAlwaysEmpty(HttpResponse response) {
+                        return connection.isAnsweringHead() || super.isContentAlwaysEmpty(response);
+                    }
+                })
                 .addLast(new HttpServerKeepAliveHandler())
                 .addLast(new BodyLimit(options.maxRequestBytes(), connection))
                 .addLast(connection);
@@ -160,6 +169,34 @@ public final class HttpDoor implements AutoCloseable {
         channel.close().syncUninterruptibly();
         executors.forEach(ExecutorService::shutdown);
         threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+
+    /** Counts the bytes that arrive, and those that wait until the client reads them. */
+    private static final class ByteCounter extends ChannelDuplexHandler {
+        private final HttpConnection connection;
+        private final ConnectionBuffers.Account unsent;
+
+        ByteCounter(HttpConnection connection, ConnectionBuffers.Account unsent) {
+            this.connection = connection;
+            this.unsent = unsent;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext client, Object bytes) {
+            if (connection.acceptsRequests()) {
+                connection.partArrived(((ByteBuf) bytes).readableBytes());
+                client.fireChannelRead(bytes);
+            } else {
+                ReferenceCountUtil.release(bytes);
+            }
+        }
+
+        @Override
+        public void write(ChannelHandlerContext client, Object bytes, ChannelPromise promise) {
+            long size = ((ByteBuf) bytes).readableBytes();
+            var unused = client.write(bytes, promise.unvoid().addListener(sent -> unsent.add(-size)));
+            unsent.add(size);
+        }
     }
 
     /** Collects the body of a request, and refuses a body that is too large. */
@@ -186,12 +223,17 @@ public final class HttpDoor implements AutoCloseable {
 
         /** Answers clients that ask before they send the body. */
         @Override
-        protected Object newContinueResponse(HttpMessage start, int maxContentLength, ChannelPipeline pipeline) {
-            Object response = super.newContinueResponse(start, maxContentLength, pipeline);
-            return response instanceof HttpResponse refusal
-                            && refusal.status().equals(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE)
-                    ? HttpConnection.response(refuse())
-                    : response;
+        protected @Nullable Object newContinueResponse(
+                HttpMessage start, int maxContentLength, ChannelPipeline pipeline) {
+            // A response now would be taken for the answer to the previous request. The client sends its body after a
+            // short wait anyway. Without a response, a body that is too large is refused like any other.
+            if (connection.isBusy()
+                    || !connection.acceptsRequests()
+                    || start.decoderResult().isFailure()
+                    || HttpUtil.getContentLength(start, -1L) > maxContentLength) {
+                return null;
+            }
+            return super.newContinueResponse(start, maxContentLength, pipeline);
         }
     }
 }

@@ -31,6 +31,7 @@ final class HttpEventStream extends ApiExchange {
     private static final Pattern EVENT_ID = Pattern.compile("(\\d{1,18})(?:\\.(\\d{1,9}))?");
 
     private final AtomicReference<@Nullable Converted> latest;
+    private final WatchRequest request;
     private boolean hasBegun;
 
     /**
@@ -50,9 +51,11 @@ final class HttpEventStream extends ApiExchange {
             HttpConnection connection,
             Channel client,
             ServerMethodDefinition<?, ?> method,
+            WatchRequest request,
             AtomicReference<@Nullable Converted> latest) {
         super(connection, client, method);
         this.latest = latest;
+        this.request = request;
     }
 
     /**
@@ -83,6 +86,15 @@ final class HttpEventStream extends ApiExchange {
                     .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE)
                     .set("x-accel-buffering", "no"); // otherwise nginx collects events before it sends them
             connection.begin("text/event-stream", headers);
+            if (request.getFromIndex() > 0 && request.getFromNumber() > 0) {
+                // The first message only says that the previous entry is complete. With that id, a client that resumes
+                // again would receive the first events of this entry twice.
+                StringBuilder text = new StringBuilder();
+                appendProgress(
+                        text, request.getFromIndex() + "." + (request.getFromNumber() - 1), request.getFromIndex() - 1);
+                connection.send(Unpooled.copiedBuffer(text, UTF_8));
+                return;
+            }
         }
         byte[] message = (byte[]) response;
         Converted converted = latest.get();
@@ -108,11 +120,13 @@ final class HttpEventStream extends ApiExchange {
             append(text, type, MessageJson.write(event));
         }
         if (message.getEventsCount() == 0) {
-            long completeTo = message.getCompleteTo();
-            text.append("id: ").append(completeTo);
-            append(text, "progress", "{\"completeTo\":\"" + completeTo + "\"}");
+            appendProgress(text, Long.toString(message.getCompleteTo()), message.getCompleteTo());
         }
         return text;
+    }
+
+    private static void appendProgress(StringBuilder text, String id, long completeTo) {
+        append(text.append("id: ").append(id), "progress", "{\"completeTo\":\"" + completeTo + "\"}");
     }
 
     private static void append(StringBuilder text, String type, String data) {

@@ -8,9 +8,12 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.holdfast.server.backup.Sha256;
 import io.holdfast.v1.RequestTag;
+import io.holdfast.v1.Want;
 import java.security.MessageDigest;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Lets HTTP clients repeat a change by sending the same text in the header {@code Idempotency-Key}, instead of a {@link RequestTag}. */
 final class IdempotencyKey {
@@ -41,6 +44,12 @@ final class IdempotencyKey {
         // Other clients and requests for other locks can use the same text.
         addField(digest, request, "owner");
         addField(digest, request, "name");
+        // Only the names, because giving up a wait for a set must lead to the tag of its acquire.
+        Stream.concat(
+                        list(request, "names").map(String::valueOf),
+                        list(request, "wants").map(want -> ((Want) want).getName()))
+                .sorted()
+                .forEach(name -> digest.update((name + "\0").getBytes(UTF_8)));
         byte[] id = digest.digest(used.getBytes(UTF_8));
         request.setField(
                 tag,
@@ -48,6 +57,11 @@ final class IdempotencyKey {
                         .setId(ByteString.copyFrom(id, 0, ID_BYTES))
                         .build());
         return Optional.of(used);
+    }
+
+    private static Stream<?> list(Message.Builder request, String name) {
+        FieldDescriptor field = request.getDescriptorForType().findFieldByName(name);
+        return field == null ? Stream.empty() : ((List<?>) request.getField(field)).stream();
     }
 
     private static void addField(MessageDigest digest, Message.Builder request, String name) {

@@ -38,8 +38,12 @@ final class Pem {
     static PrivateKey privateKey(byte[] text) throws GeneralSecurityException {
         Matcher key = KEY.matcher(new String(text, ISO_8859_1));
         if (key.find()) {
-            PKCS8EncodedKeySpec encoded =
-                    new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(key.group(1)));
+            PKCS8EncodedKeySpec encoded;
+            try {
+                encoded = new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(key.group(1)));
+            } catch (IllegalArgumentException e) {
+                throw new InvalidKeySpecException("the Base64 of the private key is damaged", e);
+            }
             for (String algorithm : List.of("RSA", "EC", "EdDSA")) {
                 try {
                     return KeyFactory.getInstance(algorithm).generatePrivate(encoded);

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.core.command.Applied;
+import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Event;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
@@ -17,6 +19,7 @@ import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.StatusPages;
+import io.holdfast.server.proposer.NoAnswerException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -29,6 +32,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,6 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the HTTP port does with requests that are invalid, too large, too slow or from other sites. */
 class HttpDoorTest {
+    private static final String CLOSE = "Connection: close\r\n";
     private static final int MAX_CONNECTIONS = 80;
     private static final int MAX_BODY = 64 << 10;
     private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(700);
@@ -364,6 +370,177 @@ class HttpDoorTest {
 
             assertThat(received.substring(received.lastIndexOf("event: ")))
                     .startsWith("event: error\ndata: {\"type\":\"/errors#WATCH_TOO_SLOW\"");
+        }
+    }
+
+    private static String change(String path, String body, String... headers) {
+        return "POST /v1/" + path + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+                + String.join("", headers) + "Content-Length: " + body.length() + "\r\n\r\n" + body;
+    }
+
+    private static String acquire(String name, String... headers) {
+        return change(
+                "lock/acquire",
+                "{\"owner\": {\"id\": \"A\"}, \"name\": \"" + name + "\", \"ttlMs\": 9000, \"waitMs\": 9000}",
+                headers);
+    }
+
+    private static void write(Socket socket, String bytes) throws IOException {
+        socket.getOutputStream().write(bytes.getBytes(UTF_8));
+    }
+
+    /** Reads up to and including a text. */
+    private static String readThrough(Socket socket, String end) throws IOException {
+        StringBuilder text = new StringBuilder();
+        while (text.indexOf(end) < 0) {
+            int next = socket.getInputStream().read();
+            assertThat(next).as("after %s", text).isNotNegative();
+            text.append((char) next);
+        }
+        return text.toString();
+    }
+
+    /** Takes locks whose list has this many times 50 KB. */
+    private void holdLargeValues(int sets) throws IOException {
+        var unused = grpc.store.submit(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        for (int set = 0; set < sets; set++) {
+            String prefix = "{\"terms\": {\"value\": \"" + "x".repeat(4_096) + "\"}, \"name\": \"" + set + "/";
+            String wants =
+                    IntStream.range(0, 12).mapToObj(i -> prefix + i + "\"}").collect(Collectors.joining(","));
+            assertThat(send(change(
+                            "locks/acquire",
+                            "{\"owner\": {\"id\": \"A\"}, \"ttlMs\": 9000, \"wants\": [" + wants + "]}",
+                            CLOSE)))
+                    .contains("granted");
+        }
+    }
+
+    @Test
+    void the_next_request_starts_only_when_the_client_has_read_the_previous_answer() throws Exception {
+        holdLargeValues(8);
+        int commands = grpc.store.commandCount();
+        String list = "GET /v1/locks HTTP/1.1\r\nHost: localhost\r\n\r\n";
+        try (Socket slow = connect()) {
+            write(slow, list.repeat(40) + acquire("last", CLOSE));
+            // Another client needs longer for more requests, so the first one would be finished by now.
+            assertThat(send(list.repeat(59) + "GET /livez HTTP/1.1\r\nHost: localhost\r\n" + CLOSE + "\r\n"))
+                    .contains("NO_LEADER");
+            assertThat(grpc.store.commandCount()).isEqualTo(commands);
+
+            assertThat(new String(slow.getInputStream().readAllBytes(), UTF_8).split("HTTP/1.1 200 ", -1))
+                    .hasSize(42);
+        }
+    }
+
+    @Test
+    void one_idempotency_key_can_be_used_for_different_sets() throws IOException {
+        var unused = grpc.store.submit(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        String key = "Idempotency-Key: same\r\n";
+        for (String name : List.of("a", "b")) {
+            String wants = "{\"owner\": {\"id\": \"A\"}, \"ttlMs\": 9000, \"wants\": [{\"name\": \"" + name
+                    + "\"}, {\"name\": \"" + name + "2\"}]}";
+            assertThat(send(change("locks/acquire", wants, key, CLOSE))).contains("granted", "\"name\":\"" + name);
+        }
+        for (String name : List.of("a", "b")) {
+            send(change(
+                    "locks/release",
+                    "{\"owner\": {\"id\": \"A\"}, \"names\": [\"" + name + "\", \"" + name + "2\"]}",
+                    key,
+                    CLOSE));
+        }
+
+        assertThat(get("/v1/locks")).startsWith("HTTP/1.1 200 ").doesNotContain("holders");
+    }
+
+    @Test
+    void the_refusal_of_a_later_request_is_not_sent_as_the_answer_to_a_waiting_one() throws IOException {
+        var unused = grpc.store.answerNextLater();
+
+        assertThat(send(acquire("a") + "POST /v1/lock/release HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\n"
+                        + "Content-Length: 99999999\r\n\r\n"))
+                .isEmpty();
+    }
+
+    @Test
+    void a_request_after_the_last_one_is_not_executed() throws IOException {
+        assertThat(send(acquire("a", CLOSE) + acquire("b")).split("HTTP/1.1 ", -1))
+                .hasSize(2);
+
+        assertThat(get("/v1/locks")).contains("\"name\":\"a\"").doesNotContain("\"name\":\"b\"");
+    }
+
+    @Test
+    void the_target_can_be_a_whole_url_whose_host_counts() throws IOException {
+        String rest = "/v1/lock?name=a HTTP/1.1\r\nHost: localhost\r\n" + CLOSE + "\r\n";
+
+        assertThat(send("GET http://localhost" + rest)).startsWith("HTTP/1.1 200 ");
+        assertThat(send("GET http://other.example" + rest)).isEqualTo(get("/v1/lock?name=a", "Host: other.example"));
+    }
+
+    @Test
+    void a_client_of_http_1_0_gets_no_chunks() throws IOException {
+        try (Socket socket = connect()) {
+            write(socket, "GET /v1/events?prefix= HTTP/1.0\r\nHost: localhost\r\n\r\n");
+
+            assertThat(readThrough(socket, "id: ")).doesNotContain("chunked").endsWith("\r\n\r\nid: ");
+        }
+    }
+
+    @Test
+    void a_request_with_a_length_and_chunks_is_refused_and_ends_the_connection() throws IOException {
+        String ambiguous = change("lock/release", "0\r\n\r\n", "Transfer-Encoding: chunked\r\n");
+
+        assertThat(send(ambiguous + acquire("a", CLOSE)))
+                .startsWith("HTTP/1.1 400 ")
+                .contains("excludes Content-Length");
+        assertThat(grpc.store.commandCount()).isZero();
+    }
+
+    @Test
+    void a_client_that_closes_its_sending_side_gets_its_answers() throws Exception {
+        var answer = grpc.store.answerNextLater();
+        try (Socket socket = connect()) {
+            write(socket, change("lock/release", RELEASE));
+            socket.shutdownOutput();
+            await().until(() -> grpc.store.commandCount() == 1);
+            get("/livez");
+            answer.completeExceptionally(new NoAnswerException(NoAnswerException.Why.OVERLOADED, "test"));
+
+            assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8))
+                    .contains("OVERLOADED");
+        }
+    }
+
+    @Test
+    void a_client_that_may_have_gone_stops_waiting_for_a_lock() throws Exception {
+        var unused = grpc.store.answerNextLater();
+        try (Socket socket = connect()) {
+            write(socket, acquire("a"));
+            socket.shutdownOutput();
+
+            assertThat(socket.getInputStream().readAllBytes()).isEmpty();
+        }
+    }
+
+    @Test
+    void the_answer_to_head_has_no_body() throws IOException {
+        String answers =
+                send("HEAD /livez HTTP/1.1\r\nHost: localhost\r\n\r\nGET /livez HTTP/1.1\r\nHost: localhost\r\n" + CLOSE
+                        + "\r\n");
+
+        assertThat(answers).contains("\r\n\r\nHTTP/1.1 200 ").containsOnlyOnce("NO_LEADER");
+    }
+
+    @Test
+    void a_stream_that_resumes_within_an_entry_does_not_move_the_id_back() throws IOException {
+        Event event = new Event.Queued(new LockName("a"), new LeaseOwner.OneShot("A"), "me", HoldMode.EXCLUSIVE);
+        grpc.hub.onApplied(new Applied(new Position(1, 0), List.of(), List.of()));
+        grpc.hub.onApplied(new Applied(new Position(7, 0), List.of(), List.of(event, event, event)));
+        try (Socket socket = connect()) {
+            write(socket, "GET /v1/events?prefix= HTTP/1.1\r\nHost: localhost\r\nLast-Event-ID: 7.1\r\n\r\n");
+
+            assertThat(readThrough(socket, "event: lock").lines().filter(line -> line.startsWith("id: ")))
+                    .containsExactly("id: 7.1", "id: 7.2");
         }
     }
 }

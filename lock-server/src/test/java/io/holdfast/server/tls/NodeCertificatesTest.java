@@ -127,4 +127,21 @@ class NodeCertificatesTest {
         assertThat(Files.getPosixFilePermissions(folder.resolve("later.key")))
                 .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
+
+    @Test
+    void a_key_with_damaged_base64_is_a_refused_file() throws Exception {
+        copy("first.key", "damaged.key");
+        NodeCertificates certificates = NodeCertificates.of(
+                        config("127.0.0.1:7411", "tls: { certificate: first.pem, key: damaged.key, ca: ca.pem }"))
+                .orElseThrow();
+
+        Files.writeString(
+                folder.resolve("damaged.key"),
+                Pem.text("PRIVATE KEY", new byte[3]).replace("AAAA", "AAAAA"));
+
+        await().atMost(PATIENCE).until(() -> {
+            certificates.reloadIfChanged();
+            return certificates.hasRefusedFiles();
+        });
+    }
 }
