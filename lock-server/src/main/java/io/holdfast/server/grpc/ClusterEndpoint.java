@@ -12,6 +12,7 @@ import io.holdfast.server.grpc.leader.Cluster;
 import io.holdfast.server.grpc.leader.LeaderRouter;
 import io.holdfast.server.grpc.leader.LeaderRouter.Operation;
 import io.holdfast.server.grpc.leader.PeerForwarder;
+import io.holdfast.server.grpc.principal.Caller;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
@@ -92,7 +93,20 @@ final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImplBase {
 
     @Override
     public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> out) {
-        router.readHere(ClusterServiceGrpc.getGetNodeStatusMethod(), out, () -> status(request.getDigest()));
+        boolean isKnown = isCallerKnown();
+        router.readHere(
+                ClusterServiceGrpc.getGetNodeStatusMethod(),
+                out,
+                () -> isKnown ? status(request.getDigest()) : withoutData(status(false)));
+    }
+
+    /** A node that does not know the permissions yet tells everybody its state, but nothing about the data. */
+    private static boolean isCallerKnown() {
+        return !Caller.UNKNOWN.equals(Caller.CURRENT.get());
+    }
+
+    private static GetNodeStatusResponse withoutData(GetNodeStatusResponse status) {
+        return status.toBuilder().clearLeases().clearDigest().build();
     }
 
     private GetNodeStatusResponse status(boolean hasDigest) {
@@ -149,13 +163,14 @@ final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImplBase {
     /** {@return the state of a member, or the reason why it is unknown; never fails} */
     private CompletableFuture<MemberStatus> memberStatus(Cluster.Member member) {
         MemberStatus.Builder answer = MemberStatus.newBuilder().setMember(member(member));
+        boolean isKnown = isCallerKnown();
         CompletionStage<GetNodeStatusResponse> status =
                 member.id().equals(identity.nodeId()) ? router.readHere(() -> status(false)) : peers.status(member);
         return status.toCompletableFuture()
                 .copy()
                 .orTimeout(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .handle((found, failure) -> failure == null
-                        ? answer.setStatus(found).build()
+                        ? answer.setStatus(isKnown ? found : withoutData(found)).build()
                         : answer.setError(reason(member, failure)).build());
     }
 

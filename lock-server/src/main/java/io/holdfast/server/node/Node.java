@@ -183,6 +183,8 @@ public final class Node implements AutoCloseable {
     private void open() throws StartException {
         RaftNode started = startRaft();
         raft = started;
+        PermissionKnowledge permissions = new PermissionKnowledge(started, cluster, security.access());
+        security.access().closeUntil(permissions, config.get(ConfigKeys.LEADER_WAIT));
         operations.start(started, () -> health(started));
         proposer.start();
         watchers.start();
@@ -212,7 +214,7 @@ public final class Node implements AutoCloseable {
         openMetrics(statusPages);
         openHttp(statusPages);
         var unused = timer.scheduleWithFixedDelay(
-                () -> maintainSafely(started), 0, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
+                () -> maintainSafely(started, permissions), 0, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
         encryptionProblems().forEach(problem -> LOG.warn("The ports are not secure: {}", problem.message()));
         LOG.info(
                 "Node {} of cluster {} listens on {} for clients and on {} for Raft; its data is in {}",
@@ -336,8 +338,9 @@ public final class Node implements AutoCloseable {
     }
 
     /** Catches exceptions, because the timer would not run the task again after one. */
-    private void maintainSafely(RaftNode started) {
+    private void maintainSafely(RaftNode started, PermissionKnowledge permissions) {
         try {
+            permissions.poll();
             maintain(started);
         } catch (RuntimeException e) {
             LOG.error("Maintenance task failed on node {}", config.node(), e);

@@ -2,7 +2,6 @@ package io.holdfast.server.node;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Applied;
-import io.holdfast.core.command.Command;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.grpc.access.AccessControl;
@@ -201,7 +200,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         Objects.requireNonNull(proposer).onApplied(entry, applied, table);
         watchers.onApplied(applied);
         redis.onApplied(applied);
-        if (entry.commands().stream().anyMatch(RaftConnector::changesAccess)) {
+        if (entry.commands().stream().anyMatch(AccessKeyspace::isChange)) {
             access.update(table);
         }
         metrics.replica().count(applied, table);
@@ -209,13 +208,10 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
 
     @Override
     public void onReplaced(LockTable table) {
+        Objects.requireNonNull(proposer).onReplaced(table);
         watchers.onReplaced(table);
         redis.onReplaced();
         access.update(table);
-    }
-
-    private static boolean changesAccess(Command command) {
-        return command instanceof Command.OnKeyspace it && it.keyspace().equals(AccessKeyspace.TYPE.id());
     }
 
     @Override

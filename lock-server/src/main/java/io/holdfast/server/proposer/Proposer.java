@@ -162,6 +162,11 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         Level now = level;
         int needed = command.featureLevel();
         if (needed > now.value) {
+            // A follower can be behind, so it leaves the decision to the leader.
+            if (!isLeading()) {
+                return CompletableFuture.failedFuture(
+                        new NoAnswerException(Why.NOT_LEADER, "this node is not the leader"));
+            }
             return CompletableFuture.completedFuture(new Answer<>(
                     new Outcome.FeatureLevelTooLow(needed, now.value), now.appliedIndex, now.leaseTimeNanos));
         }
@@ -415,6 +420,11 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                 }
             }
         }
+    }
+
+    @Override
+    public void onReplaced(LockTable table) {
+        show(table);
     }
 
     private void show(LockTable table) {

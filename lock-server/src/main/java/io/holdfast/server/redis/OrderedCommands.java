@@ -1,5 +1,6 @@
 package io.holdfast.server.redis;
 
+import io.grpc.Context;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
 import io.holdfast.server.grpc.convert.StatusMapper;
@@ -45,7 +46,7 @@ final class OrderedCommands {
     private boolean isSending;
     private boolean isBroken;
 
-    private record Pending(long number, String command, CompletableFuture<RedisReply> reply) {}
+    private record Pending(long number, String command, Context context, CompletableFuture<RedisReply> reply) {}
 
     /**
      * Creates it for a new connection.
@@ -63,8 +64,12 @@ final class OrderedCommands {
         this.maxCommandBytes = maxCommandBytes;
     }
 
-    /** Submits a command, see {@link io.holdfast.redis.server.CommandSubmitter#submit}. */
-    CompletionStage<RedisReply> submit(List<String> command) {
+    /**
+     * Submits a command, see {@link io.holdfast.redis.server.CommandSubmitter#submit}.
+     *
+     * @param context the context in which it is sent to the leader
+     */
+    CompletionStage<RedisReply> submit(List<String> command, Context context) {
         String encoded = ReplicatedKeyspace.encode(command);
         if (encoded.length() > maxCommandBytes) {
             return CompletableFuture.completedFuture(
@@ -74,7 +79,7 @@ final class OrderedCommands {
         CompletionStage<String> answer = null;
         lock.lock();
         try {
-            pending = new Pending(++lastNumber, encoded, new CompletableFuture<>());
+            pending = new Pending(++lastNumber, encoded, context, new CompletableFuture<>());
             if (isBroken || isSending || !waiting.isEmpty()) {
                 waiting.add(pending);
             } else {
@@ -130,7 +135,7 @@ final class OrderedCommands {
         if (batch.isEmpty()) {
             return;
         }
-        var unused = leader.apply(batch.stream().map(Pending::command).toList()).whenComplete((replies, failure) -> {
+        var unused = send(batch).whenComplete((replies, failure) -> {
             lock.lock();
             try {
                 isSending = false;
@@ -149,6 +154,16 @@ final class OrderedCommands {
         });
     }
 
+    private CompletionStage<List<String>> send(List<Pending> batch) {
+        Context context = batch.getFirst().context;
+        Context before = context.attach();
+        try {
+            return leader.apply(batch.stream().map(Pending::command).toList());
+        } finally {
+            context.detach(before);
+        }
+    }
+
     private List<Pending> takeBatch() {
         List<Pending> batch = new ArrayList<>();
         List<Pending> tooLate = new ArrayList<>();
@@ -164,7 +179,9 @@ final class OrderedCommands {
             }
             int bytes = 0;
             while (!waiting.isEmpty()
-                    && (batch.isEmpty() || bytes + waiting.element().command.length() <= MAX_BATCH_BYTES)) {
+                    && (batch.isEmpty()
+                            || (bytes + waiting.element().command.length() <= MAX_BATCH_BYTES
+                                    && waiting.element().context == batch.getFirst().context))) {
                 Pending next = waiting.remove();
                 if (next.number < lastExecutedHere) {
                     tooLate.add(next);
@@ -194,7 +211,7 @@ final class OrderedCommands {
 
     private static boolean hadNoEffect(Throwable failure) {
         return switch (reason(failure)) {
-            case NO_LEADER, SHUTTING_DOWN, OVERLOADED -> true;
+            case NO_LEADER, SHUTTING_DOWN, OVERLOADED, ACCESS_DENIED -> true;
             default -> false;
         };
     }

@@ -1,13 +1,16 @@
 package io.holdfast.server.redis;
 
 import io.holdfast.redis.keyspace.HolderCommands;
+import io.grpc.Context;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.server.CommandSubmitter;
 import io.holdfast.redis.value.RedisReply;
 import io.holdfast.server.grpc.access.AccessControl;
+import io.holdfast.server.grpc.access.Admission;
 import io.holdfast.server.grpc.convert.ApiException;
 import io.holdfast.server.grpc.principal.Caller;
 import io.holdfast.v1.AccessRule.Permission;
+import io.holdfast.v1.ErrorReason;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -34,6 +37,11 @@ final class RedisClient implements CommandSubmitter {
 
     private boolean hasPassword;
 
+    /** The caller of the last command, and the context with its admission. Commands that share it travel together. */
+    private @Nullable Caller admitted;
+
+    private Context admission = Context.ROOT;
+
     /**
      * Creates it for a new connection.
      *
@@ -54,13 +62,41 @@ final class RedisClient implements CommandSubmitter {
     }
 
     private Optional<Caller> caller() {
-        if (hasPassword) {
+        return caller(hasPassword, token);
+    }
+
+    private Optional<Caller> caller(boolean isByPassword, @Nullable String byToken) {
+        if (isByPassword) {
             return Optional.of(Caller.ANYBODY);
         }
-        if (token != null) {
-            return access.byToken(token);
+        if (!access.knowsPermissions()) {
+            return Optional.empty();
+        }
+        if (byToken != null) {
+            return access.byToken(byToken);
         }
         return password.isPresent() ? Optional.empty() : access.withoutCredentials();
+    }
+
+    /** A command contains the permissions of its caller, so it must not run any more after they have changed. */
+    private Context admission(Caller caller) {
+        if (!caller.equals(admitted)) {
+            boolean isByPassword = hasPassword;
+            String byToken = token;
+            admitted = caller;
+            admission = Context.ROOT.withValue(Admission.CURRENT, () -> {
+                if (!caller(isByPassword, byToken).equals(Optional.of(caller))) {
+                    throw ApiException.because(ErrorReason.ACCESS_DENIED, "the permissions of the client have changed");
+                }
+                return Caller.NODE;
+            });
+        }
+        return admission;
+    }
+
+    @Override
+    public boolean isLoading() {
+        return !access.knowsPermissions();
     }
 
     @Override
@@ -79,6 +115,7 @@ final class RedisClient implements CommandSubmitter {
         if (isPassword || principal.isPresent()) {
             hasPassword = isPassword;
             token = isPassword ? null : secret;
+            admitted = null;
             return Login.ACCEPTED;
         }
         if (password.isEmpty() && access.isOpen()) {
@@ -108,6 +145,7 @@ final class RedisClient implements CommandSubmitter {
     public void logout() {
         hasPassword = false;
         token = null;
+        admitted = null;
     }
 
     @Override
@@ -127,13 +165,15 @@ final class RedisClient implements CommandSubmitter {
             return CompletableFuture.completedFuture(new RedisReply.ErrorReply("ERR " + e.getMessage()));
         }
         if (known.isAdministrator() && known.principal().isEmpty()) {
-            return commands.submit(command);
+            return commands.submit(command, admission(known));
         }
-        return commands.submit(ReplicatedKeyspace.restrict(
-                        command,
-                        known.prefixes(Permission.READ),
-                        known.prefixes(Permission.ACQUIRE),
-                        known.principal()))
+        return commands.submit(
+                        ReplicatedKeyspace.restrict(
+                                command,
+                                known.prefixes(Permission.READ),
+                                known.prefixes(Permission.ACQUIRE),
+                                known.principal()),
+                        admission(known))
                 .whenComplete((reply, failure) -> {
                     if (reply instanceof RedisReply.ErrorReply error
                             && error.text().startsWith("NOPERM")) {

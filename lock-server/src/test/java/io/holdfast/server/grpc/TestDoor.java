@@ -89,6 +89,14 @@ public final class TestDoor implements AutoCloseable {
         return door;
     }
 
+    /** A door of a node that follows the given one. */
+    public static TestDoor following(TestDoor leader, DoorSecurity security) {
+        TestDoor door = new TestDoor("n2", CONFIG, 0, security);
+        door.cluster.add(leader.member());
+        door.cluster.isLedBy(leader.nodeId);
+        return door;
+    }
+
     public Cluster.Member member() {
         return new Cluster.Member(nodeId, "127.0.0.1:" + door.port(), "127.0.0.1:1");
     }

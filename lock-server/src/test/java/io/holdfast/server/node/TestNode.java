@@ -46,7 +46,7 @@ public final class TestNode {
         return free().toString();
     }
 
-    private static HostPort free() {
+    static HostPort free() {
         while (true) {
             // Below the range for outgoing connections, which could take the port before the node does.
             int port = ThreadLocalRandom.current().nextInt(12_000, 32_000);

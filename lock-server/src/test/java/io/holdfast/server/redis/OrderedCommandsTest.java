@@ -2,6 +2,7 @@ package io.holdfast.server.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Context;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
 import io.holdfast.server.grpc.convert.ApiException;
@@ -43,7 +44,7 @@ class OrderedCommandsTest {
     }
 
     private CompletableFuture<RedisReply> submit(String... command) {
-        return commands.submit(List.of(command)).toCompletableFuture();
+        return commands.submit(List.of(command), Context.ROOT).toCompletableFuture();
     }
 
     private static String encoded(String... command) {

@@ -73,6 +73,7 @@ public final class RaftNode implements AutoCloseable {
     private final RemovalCheck removal;
     private final PeerRpc.Settings port;
     private final PeerCheck check;
+    private final CatchUp catchUp;
 
     // Null if the node was certainly a member when it started.
     private volatile @Nullable Bootstrap bootstrap;
@@ -88,6 +89,7 @@ public final class RaftNode implements AutoCloseable {
         this.watch = new NodeWatch(config, server, stateMachine, this::transferBecauseOfDisk);
         this.leaderWatch = new LeaderWatch(config, server, check);
         this.removal = new RemovalCheck(config, server, check, stateMachine::fail);
+        this.catchUp = new CatchUp(server, groupId, this::clusterProgress);
         stateMachine.explainClose(
                 () -> waiting().isPresent() ? "Ratis has closed the log of this node" : removal.whyClosed());
     }
@@ -330,6 +332,11 @@ public final class RaftNode implements AutoCloseable {
             LOG.debug("Raft is closed", e);
             return Optional.empty();
         }
+    }
+
+    /** {@return what tells whether the state of this node has been current since its start} */
+    public CatchUp catchUp() {
+        return catchUp;
     }
 
     private static Optional<ClusterProgress> progressOfLeader(RaftServer.Division division, LeaderInfoProto leader) {

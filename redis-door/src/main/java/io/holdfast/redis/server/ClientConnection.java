@@ -293,6 +293,12 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
 
     private void run(String command, List<String> words) {
         checkWords(command, words);
+        if (commands.isLoading() && !command.equals("quit")) {
+            throw new CommandException(
+                    "LOADING this node has not caught up with a leader since its start; try again later");
+        }
+        // The connection can be older than the node's knowledge that no password is needed.
+        authenticated = authenticated || commands.isAuthenticated();
         if (!authenticated && !WITHOUT_PASSWORD.contains(command)) {
             throw new CommandException("NOAUTH Authentication required.");
         }

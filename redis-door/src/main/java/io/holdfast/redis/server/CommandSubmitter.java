@@ -38,6 +38,11 @@ public interface CommandSubmitter {
         return true;
     }
 
+    /** {@return whether the node does not know yet who may do what, so that it must refuse all commands} */
+    default boolean isLoading() {
+        return false;
+    }
+
     /** {@return whether the client can send commands now} */
     default boolean isAuthenticated() {
         return true;

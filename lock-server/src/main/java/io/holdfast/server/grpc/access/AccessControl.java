@@ -20,9 +20,11 @@ import io.holdfast.server.grpc.principal.AccessPolicy;
 import io.holdfast.server.grpc.principal.Caller;
 import io.holdfast.v1.ErrorReason;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * Finds out who sends a request: by an access token, a client certificate, or the secret of the nodes. Thread safe.
  *
  * <p>The node that receives a request checks its permissions. It forwards the request to the leader together with the name of the principal, which the leader checks again.
+ * It also names the revision of the permissions that it has used. If the leader has newer ones, the node waits for them
+ * and checks the request again, so that forwarding never adds a right.
  */
 public final class AccessControl {
     /** Marks a request that another node forwards. */
@@ -42,8 +46,12 @@ public final class AccessControl {
     private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
     private static final Metadata.Key<String> NODE_SECRET = key("holdfast-node-secret");
     private static final Metadata.Key<String> PRINCIPAL = key("holdfast-principal");
-    private static final CallOptions.Key<Caller> ON_BEHALF_OF =
-            CallOptions.Key.createWithDefault("holdfast-on-behalf-of", Caller.NODE);
+    private static final Metadata.Key<String> REVISION = key("holdfast-access-revision");
+
+    /** Is not set for the node's own calls. */
+    private static final CallOptions.Key<Forwarding> FORWARDING = CallOptions.Key.create("holdfast-forwarding");
+
+    private record Forwarding(Caller caller, long revision) {}
 
     private static final String SCHEME = "Bearer ";
 
@@ -52,6 +60,8 @@ public final class AccessControl {
     private final ClientLimits limits;
     private final Set<CheckedCall<?, ?>> streams = ConcurrentHashMap.newKeySet();
     private volatile AccessPolicy policy = AccessPolicy.NONE;
+    private volatile BooleanSupplier isKnown = () -> true;
+    private volatile Duration maxWait = Duration.ZERO;
 
     // Only for the thread that calls recheckStreams.
     private Object checkedPolicy = AccessPolicy.NONE;
@@ -91,6 +101,61 @@ public final class AccessControl {
         policy = AccessKeyspace.of(table).policy();
     }
 
+    /**
+     * Refuses requests while the permissions in the state of this node can be outdated (invariant I9).
+     *
+     * @param condition tells quickly whether the node knows the permissions
+     * @param wait how long a gRPC or HTTP request waits for that
+     */
+    public void closeUntil(BooleanSupplier condition, Duration wait) {
+        isKnown = condition;
+        maxWait = wait;
+    }
+
+    /** {@return whether this node can decide who may do what} */
+    public boolean knowsPermissions() {
+        return isKnown.getAsBoolean();
+    }
+
+    /** {@return whether the state of this node has ever had a principal} */
+    public boolean hasHadPrincipals() {
+        return policy.revision() > 0;
+    }
+
+    Duration maxWait() {
+        return maxWait;
+    }
+
+    AccessPolicy policy() {
+        return policy;
+    }
+
+    /** {@return whether {@link #identify} can decide now} */
+    boolean canIdentify(Metadata headers, @Nullable SSLSession tls) {
+        if (knowsPermissions()) {
+            return true;
+        }
+        // The file access.tokens does not depend on the log: it accepts its tokens, and refuses clients without
+        // credentials.
+        String authorization = headers.get(AUTHORIZATION);
+        return authorization != null
+                ? byAuthorization(authorization, AccessPolicy.NONE).isPresent()
+                : tokens.isPresent()
+                        && !headers.containsKey(NODE_SECRET)
+                        && (tls == null || commonName(tls).isEmpty());
+    }
+
+    static boolean hasToken(Metadata headers) {
+        return headers.containsKey(AUTHORIZATION);
+    }
+
+    private static ApiException notKnown() {
+        return ApiException.because(
+                ErrorReason.NO_LEADER,
+                "this node has not caught up with a leader since its start, so it does not know the permissions;"
+                        + " try again, or ask another node");
+    }
+
     /** {@return the limits for each client} */
     public ClientLimits limits() {
         return limits;
@@ -106,10 +171,19 @@ public final class AccessControl {
      *
      * @param headers the headers of the request
      * @param tls the encrypted connection; null if it is not encrypted
-     * @throws ApiException if the credentials are not valid, or if there are none but requests need some
+     * @throws ApiException if the credentials are not valid, if there are none but requests need some, or with {@link
+     *     ErrorReason#NO_LEADER} if this node or the forwarding one does not know the permissions
      */
     public Caller identify(Metadata headers, @Nullable SSLSession tls) {
+        if (!canIdentify(headers, tls)) {
+            throw notKnown();
+        }
         AccessPolicy now = policy;
+        String revision = headers.get(REVISION);
+        if (revision != null && !revision.equals(Long.toString(now.revision()))) {
+            throw ApiException.because(
+                    ErrorReason.NO_LEADER, "the permissions have just changed, and not all nodes know them; try again");
+        }
         String secret = headers.get(NODE_SECRET);
         if (secret != null && !now.nodeSecret().isEmpty() && isEqual(secret, now.nodeSecret())) {
             String name = headers.get(PRINCIPAL);
@@ -130,7 +204,7 @@ public final class AccessControl {
         Optional<Caller> certified =
                 tls == null ? Optional.empty() : commonName(tls).flatMap(now::byName);
         if (certified.isEmpty() && (tokens.isPresent() || now.isRequired())) {
-            throw denied("this cluster requires an access token, and the request has none");
+            throw noCredentials();
         }
         return certified.orElse(Caller.ANYBODY);
     }
@@ -177,6 +251,10 @@ public final class AccessControl {
         return MessageDigest.isEqual(one.getBytes(UTF_8), other.getBytes(UTF_8));
     }
 
+    private static ApiException noCredentials() {
+        return denied("this cluster requires an access token, and the request has none");
+    }
+
     private static ApiException denied(String reason) {
         return ApiException.because(ErrorReason.ACCESS_DENIED, reason);
     }
@@ -200,10 +278,24 @@ public final class AccessControl {
         return ServerInterceptors.intercept(service, new PermissionCheck(this));
     }
 
-    /** {@return the options of a call to another node for the request of a client, which runs in the given context} */
-    public static CallOptions onBehalfOf(Context client) {
-        Caller caller = Caller.CURRENT.get(client);
-        return caller == null ? CallOptions.DEFAULT : CallOptions.DEFAULT.withOption(ON_BEHALF_OF, caller);
+    /**
+     * Confirms that a request may run now.
+     *
+     * @param request the context in which the request runs
+     * @return the options for a call that forwards it
+     * @throws RuntimeException an error of the API, if the request must not run now
+     */
+    public CallOptions confirm(Context request) {
+        // Read first: if the permissions change during the check, the leader sees the older revision.
+        long revision = policy.revision();
+        Admission admission = Admission.CURRENT.get(request);
+        if (admission == null && !knowsPermissions()) {
+            throw notKnown();
+        }
+        Caller caller = admission == null
+                ? withoutCredentials().orElseThrow(AccessControl::noCredentials)
+                : admission.confirm();
+        return CallOptions.DEFAULT.withOption(FORWARDING, new Forwarding(caller, revision));
     }
 
     /** {@return an interceptor that proves to other nodes that a call comes from a node} */
@@ -212,11 +304,18 @@ public final class AccessControl {
             @Override
             public <Q, A> ClientCall<Q, A> interceptCall(
                     MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-                Metadata headers = tokens.map(it -> headers(it.own())).orElseGet(Metadata::new);
+                Forwarding forwarding = options.getOption(FORWARDING);
+                String principal = forwarding == null ? "" : forwarding.caller().principal();
+                // The token of this node would give a principal all rights at a node that does not know the secret.
+                Metadata headers = tokens.filter(it -> principal.isEmpty())
+                        .map(it -> headers(it.own()))
+                        .orElseGet(Metadata::new);
+                if (forwarding != null) {
+                    headers.put(REVISION, Long.toString(forwarding.revision()));
+                }
                 String secret = policy.nodeSecret();
                 if (!secret.isEmpty()) {
                     headers.put(NODE_SECRET, secret);
-                    String principal = options.getOption(ON_BEHALF_OF).principal();
                     if (!principal.isEmpty()) {
                         headers.put(PRINCIPAL, principal);
                     }

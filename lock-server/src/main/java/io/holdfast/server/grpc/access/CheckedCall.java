@@ -7,6 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.server.grpc.convert.StatusMapper;
+import io.holdfast.server.grpc.principal.AccessPolicy;
 import io.holdfast.server.grpc.principal.Caller;
 import io.holdfast.v1.ErrorReason;
 import java.util.Objects;
@@ -17,20 +18,22 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This object guards its fields and the responses, because {@link #recheck} can end a call at any time.
  */
-final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implements Admission {
     private final AccessControl access;
     private final Metadata headers;
     private final MethodPermissions.Rule rule;
     private Caller caller;
+    private AccessPolicy confirmedBy;
     private @Nullable Object request;
     private ServerCall.@Nullable Listener<Q> handler;
     private boolean isClosed;
 
-    CheckedCall(ServerCall<Q, A> call, AccessControl access, Metadata headers, Caller caller) {
+    CheckedCall(ServerCall<Q, A> call, AccessControl access, Metadata headers, Caller caller, AccessPolicy policy) {
         super(call);
         this.access = access;
         this.headers = headers;
         this.caller = caller;
+        this.confirmedBy = policy;
         this.rule = MethodPermissions.of(call.getMethodDescriptor());
     }
 
@@ -56,6 +59,17 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
             record(denied.getStatus(), ErrorReason.ACCESS_DENIED);
             throw denied;
         }
+    }
+
+    @Override
+    public synchronized Caller confirm() {
+        AccessPolicy now = access.policy();
+        if (now != confirmedBy && request != null) {
+            caller = identifyAgain();
+            rule.require(caller, request);
+            confirmedBy = now;
+        }
+        return caller;
     }
 
     private void record(Status status, ErrorReason reason) {

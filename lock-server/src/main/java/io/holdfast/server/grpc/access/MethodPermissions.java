@@ -32,6 +32,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The permission that each method of the API needs. {@code docs/security.md} contains the same table, which a test compares. */
 final class MethodPermissions {
@@ -124,6 +125,12 @@ final class MethodPermissions {
     /** {@return whether a client can send only some requests of this kind in a second: not if it keeps or returns a lock with them} */
     static boolean isLimited(MethodDescriptor<?, ?> method) {
         return !UNLIMITED.matcher(String.valueOf(method.getBareMethodName())).matches();
+    }
+
+    /** {@return whether a node answers a method while it does not know the permissions, so that tools can explain why} */
+    static boolean explainsOutage(MethodDescriptor<?, ?> method) {
+        return Stream.of(ClusterServiceGrpc.getGetNodeStatusMethod(), ClusterServiceGrpc.getListNodeStatusesMethod())
+                .anyMatch(it -> it.getFullMethodName().equals(method.getFullMethodName()));
     }
 
     /** {@return the rule of a method; a method that is not in the table needs all permissions} */

@@ -3,6 +3,7 @@ package io.holdfast.server.grpc.access;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.Deadline;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -13,11 +14,13 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.server.grpc.convert.StatusMapper;
+import io.holdfast.server.grpc.principal.AccessPolicy;
 import io.holdfast.server.grpc.principal.Caller;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import java.net.InetSocketAddress;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 
 /** Refuses calls without valid credentials, and requests for which the caller has no permission. */
 final class PermissionCheck implements ServerInterceptor {
@@ -30,6 +33,33 @@ final class PermissionCheck implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        if (access.canIdentify(headers, call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))) {
+            return start(call, headers, next);
+        }
+        if (MethodPermissions.explainsOutage(call.getMethodDescriptor())) {
+            return Contexts.interceptCall(
+                    Context.current().withValue(Caller.CURRENT, Caller.UNKNOWN), call, headers, next);
+        }
+        if (carriesCalls(call)) {
+            return next.startCall(call, headers);
+        }
+        // The rest of the client's time is for the refusal.
+        Deadline ofClient = Context.current().getDeadline();
+        long clientNanos = ofClient == null ? Long.MAX_VALUE : ofClient.timeRemaining(TimeUnit.NANOSECONDS) / 4 * 3;
+        Deadline end = Deadline.after(Math.min(clientNanos, access.maxWait().toNanos()), TimeUnit.NANOSECONDS);
+        return new DeferredCall<>(
+                call, () -> end.isExpired() || access.knowsPermissions(), () -> start(call, headers, next));
+    }
+
+    /** Calls on a stream of calls are checked one by one. */
+    private static boolean carriesCalls(ServerCall<?, ?> call) {
+        return call.getMethodDescriptor()
+                .getFullMethodName()
+                .equals(CallServiceGrpc.getCarryCallsMethod().getFullMethodName());
+    }
+
+    private <Q, A> ServerCall.Listener<Q> start(ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        AccessPolicy policy = access.policy();
         Caller caller;
         try {
             Caller known = access.identify(headers, call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
@@ -43,22 +73,22 @@ final class PermissionCheck implements ServerInterceptor {
                     StatusMapper.of(e, call.getMethodDescriptor().getFullMethodName());
             Status status = denied.getStatus();
             ErrorReason reason = StatusMapper.reason(denied).orElse(ErrorReason.ACCESS_DENIED);
-            access.audit()
-                    .record(Caller.UNKNOWN, call.getAttributes(), call.getMethodDescriptor(), null, status, reason);
+            if (reason != ErrorReason.NO_LEADER) { // such a request is repeated and then judged
+                access.audit()
+                        .record(Caller.UNKNOWN, call.getAttributes(), call.getMethodDescriptor(), null, status, reason);
+            }
             call.close(status, Objects.requireNonNullElseGet(denied.getTrailers(), Metadata::new));
             return new ServerCall.Listener<>() {};
         }
         boolean isStream = call.getMethodDescriptor().getType() != MethodType.UNARY;
         boolean isAudited = MethodPermissions.of(call.getMethodDescriptor()).isAudited();
-        boolean carriesCalls = call.getMethodDescriptor()
-                .getFullMethodName()
-                .equals(CallServiceGrpc.getCarryCallsMethod().getFullMethodName());
-        // Calls on a stream of calls are checked one by one.
-        if (carriesCalls || (caller.equals(Caller.ANYBODY) && !isStream && !isAudited)) {
+        // Without an admission, the router takes a request for one without credentials.
+        boolean isAnonymous = caller.equals(Caller.ANYBODY) && !AccessControl.hasToken(headers);
+        if (carriesCalls(call) || (isAnonymous && !isStream && !isAudited)) {
             return next.startCall(call, headers);
         }
-        CheckedCall<Q, A> checked = new CheckedCall<>(call, access, headers, caller);
-        Context context = Context.current().withValue(Caller.CURRENT, caller);
+        CheckedCall<Q, A> checked = new CheckedCall<>(call, access, headers, caller, policy);
+        Context context = Context.current().withValues(Caller.CURRENT, caller, Admission.CURRENT, checked);
         ServerCall.Listener<Q> listener = Contexts.interceptCall(context, checked, headers, next);
         checked.start(listener);
         if (isStream) {

@@ -1,5 +1,6 @@
 package io.holdfast.server.grpc.leader;
 
+import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
@@ -8,7 +9,6 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
-import io.holdfast.server.grpc.access.AccessControl;
 import io.holdfast.server.grpc.convert.ApiException;
 import io.holdfast.server.grpc.convert.StatusMapper;
 import io.holdfast.server.proposer.ReplicatedStore;
@@ -200,6 +200,7 @@ public final class LeaderRouter {
     }
 
     private <Q, A> CompletionStage<A> execute(Call<Q, A> call) {
+        CallOptions onBehalf = peers.access().confirm(call.context);
         Duration wait = call.operation.maxWait();
         if (cluster.isLeading()) {
             // Without Duration.dividedBy, which calculates with big decimals.
@@ -222,7 +223,7 @@ public final class LeaderRouter {
                 call.method,
                 call.request,
                 call.timeLeft(peers.timeout().plus(wait)),
-                AccessControl.onBehalfOf(call.context));
+                onBehalf);
     }
 
     private <Q, A> void failed(Call<Q, A> call, Throwable failure) {

@@ -140,6 +140,10 @@ public final class PeerForwarder implements AutoCloseable {
         return IS_FORWARDED.get();
     }
 
+    AccessControl access() {
+        return security.access();
+    }
+
     Duration timeout() {
         return timeout;
     }
@@ -147,7 +151,7 @@ public final class PeerForwarder implements AutoCloseable {
     /**
      * Forwards a request.
      *
-     * @param options name the client of the request, see {@link io.holdfast.server.grpc.access.AccessControl#onBehalfOf}
+     * @param options name the client of the request, see {@link io.holdfast.server.grpc.access.AccessControl#confirm}
      * @return the response; or a failure: the error of the other node, {@link ErrorReason#NO_LEADER} if the request was certainly not sent, or {@link ErrorReason#OUTCOME_UNKNOWN}
      */
     <Q, A> CompletionStage<A> forward(

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.Budget;
@@ -118,6 +119,11 @@ public final class AccessKeyspace implements HostedKeyspace {
      */
     public static String encode(ChangeAccessRequest change, long wallTimeMillis, String secret) {
         return wallTimeMillis + " " + secret + " " + text(change.toByteString());
+    }
+
+    /** {@return whether a command changes the permissions} */
+    public static boolean isChange(Command command) {
+        return command instanceof Command.OnKeyspace it && it.keyspace().equals(TYPE.id());
     }
 
     /** {@return the reason and the message of a refusal; empty if the change was made} */
@@ -297,7 +303,7 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     private AccessPolicy newPolicy() {
-        return new AccessPolicy(principals.values(), isRequired, nodeSecret);
+        return new AccessPolicy(principals.values(), isRequired, nodeSecret, revision);
     }
 
     /** Does nothing, because principals are no locks. */

@@ -11,14 +11,15 @@ import java.util.Optional;
 /** The permissions of all principals at one log index. Immutable. */
 public final class AccessPolicy {
     /** A cluster without principals. */
-    public static final AccessPolicy NONE = new AccessPolicy(List.of(), false, "");
+    public static final AccessPolicy NONE = new AccessPolicy(List.of(), false, "", 0);
 
     private final Map<String, Caller> byName = new HashMap<>();
     private final Map<ByteString, Caller> byTokenHash = new HashMap<>();
     private final boolean isRequired;
     private final String nodeSecret;
+    private final long revision;
 
-    AccessPolicy(Collection<Principal> principals, boolean isRequired, String nodeSecret) {
+    AccessPolicy(Collection<Principal> principals, boolean isRequired, String nodeSecret, long revision) {
         for (Principal principal : principals) {
             Caller caller = new Caller(principal.getName(), principal.getPermissionsList(), false);
             byName.put(principal.getName(), caller);
@@ -26,6 +27,7 @@ public final class AccessPolicy {
         }
         this.isRequired = isRequired;
         this.nodeSecret = nodeSecret;
+        this.revision = revision;
     }
 
     /** {@return the principal with a name} */
@@ -46,6 +48,11 @@ public final class AccessPolicy {
     /** {@return whether requests without credentials are refused} */
     public boolean isRequired() {
         return isRequired;
+    }
+
+    /** {@return the number of changes that have led to these permissions} */
+    public long revision() {
+        return revision;
     }
 
     /** {@return a secret that only the nodes know; empty if there was never a principal} */

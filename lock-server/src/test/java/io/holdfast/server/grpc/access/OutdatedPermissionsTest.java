@@ -1,0 +1,149 @@
+package io.holdfast.server.grpc.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.holdfast.server.grpc.Requests;
+import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.grpc.convert.StatusMapper;
+import io.holdfast.v1.AccessRule.Permission;
+import io.holdfast.v1.AcquireResponse;
+import io.holdfast.v1.ChangeAccessRequest;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.GetNodeStatusRequest;
+import io.holdfast.v1.GetNodeStatusResponse;
+import io.holdfast.v1.ListLocksRequest;
+import io.holdfast.v1.LockServiceGrpc;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A node whose permissions can be outdated lets nobody do more than the current ones allow (invariant I9). */
+class OutdatedPermissionsTest {
+    private static final String TOKEN = new PermissionCases.Row(Permission.ACQUIRE, false).token();
+    private static final ChangeAccessRequest REQUIRE =
+            ChangeAccessRequest.newBuilder().setIsRequired(true).build();
+    private static final ChangeAccessRequest REMOVE_TOKEN = ChangeAccessRequest.newBuilder()
+            .setRemoveToken(PermissionCases.token("p3-orders", TOKEN))
+            .build();
+
+    private final AccessControl ofLeader = new AccessControl(Optional.empty(), AuditLog.NONE);
+    private final AccessControl ofFollower = new AccessControl(Optional.empty(), AuditLog.NONE);
+    private final TestDoor leader = TestDoor.leading(DoorSecurity.plain(ofLeader));
+    private final TestDoor follower = TestDoor.following(leader, DoorSecurity.plain(ofFollower));
+
+    @BeforeEach
+    void createPrincipalsWithoutRequiringThem() {
+        PermissionCases.create(leader, ofLeader);
+        PermissionCases.create(follower, ofFollower);
+        ChangeAccessRequest optional =
+                ChangeAccessRequest.newBuilder().setIsRequired(false).build();
+        PermissionCases.change(leader, ofLeader, optional);
+        PermissionCases.change(follower, ofFollower, optional);
+    }
+
+    @AfterEach
+    void close() {
+        follower.close();
+        leader.close();
+    }
+
+    private static Future<AcquireResponse> acquire(TestDoor node, Metadata headers) {
+        return LockServiceGrpc.newFutureStub(node.channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .acquire(Requests.acquire("orders/1", "A").build());
+    }
+
+    private static String outcome(Future<AcquireResponse> answer) throws InterruptedException {
+        try {
+            return answer.get().hasGranted() ? "granted" : "refused";
+        } catch (ExecutionException e) {
+            return StatusMapper.reason(Objects.requireNonNull(e.getCause()))
+                    .orElseThrow()
+                    .name();
+        }
+    }
+
+    /** {@return a condition that counts down when a request has asked for it} */
+    private static BooleanSupplier reporting(CountDownLatch asked, BooleanSupplier condition) {
+        return () -> {
+            asked.countDown();
+            return condition.getAsBoolean();
+        };
+    }
+
+    @Test
+    void a_follower_that_is_behind_does_not_bring_an_anonymous_request_past_the_leader() throws Exception {
+        PermissionCases.change(leader, ofLeader, REQUIRE);
+
+        assertThat(outcome(acquire(follower, new Metadata()))).isEqualTo("NO_LEADER");
+
+        PermissionCases.change(follower, ofFollower, REQUIRE);
+        assertThat(outcome(acquire(follower, new Metadata()))).isEqualTo("ACCESS_DENIED");
+        assertThat(outcome(acquire(follower, AccessControl.headers(TOKEN)))).isEqualTo("granted");
+    }
+
+    @Test
+    void a_follower_that_is_behind_does_not_bring_a_removed_token_past_the_leader() throws Exception {
+        PermissionCases.change(leader, ofLeader, REMOVE_TOKEN);
+
+        assertThat(outcome(acquire(follower, AccessControl.headers(TOKEN)))).isEqualTo("NO_LEADER");
+    }
+
+    @Test
+    void a_request_that_waits_for_a_leader_is_checked_again() throws Exception {
+        follower.cluster.hasNoLeader();
+        CountDownLatch asked = new CountDownLatch(3);
+        ofFollower.closeUntil(reporting(asked, () -> true), Duration.ZERO);
+        Future<AcquireResponse> answer = acquire(follower, new Metadata());
+        asked.await();
+
+        PermissionCases.change(leader, ofLeader, REQUIRE);
+        PermissionCases.change(follower, ofFollower, REQUIRE);
+        follower.cluster.isLedBy("n1");
+
+        assertThat(outcome(answer)).isEqualTo("ACCESS_DENIED");
+    }
+
+    @Test
+    void a_request_waits_until_the_node_knows_the_permissions_and_is_then_judged_by_them() throws Exception {
+        AtomicBoolean isKnown = new AtomicBoolean();
+        CountDownLatch asked = new CountDownLatch(4);
+        ofLeader.closeUntil(reporting(asked, isKnown::get), Duration.ofMinutes(1));
+        Future<AcquireResponse> anonymous = acquire(leader, new Metadata());
+        Future<AcquireResponse> allowed = acquire(leader, AccessControl.headers(TOKEN));
+        asked.await();
+
+        PermissionCases.change(leader, ofLeader, REQUIRE);
+        isKnown.set(true);
+
+        assertThat(outcome(anonymous)).isEqualTo("ACCESS_DENIED");
+        assertThat(outcome(allowed)).isEqualTo("granted");
+    }
+
+    @Test
+    void a_node_in_doubt_refuses_stale_reads_but_reports_its_state_without_data() throws Exception {
+        assertThat(outcome(acquire(leader, new Metadata()))).isEqualTo("granted");
+        ofLeader.closeUntil(() -> false, Duration.ZERO);
+
+        assertThatThrownBy(() -> leader.locks()
+                        .listLocks(ListLocksRequest.newBuilder().setStale(true).build()))
+                .hasMessageContaining("UNAVAILABLE")
+                .hasMessageContaining("does not know the permissions");
+        GetNodeStatusResponse status = ClusterServiceGrpc.newBlockingStub(leader.channel)
+                .getNodeStatus(GetNodeStatusRequest.newBuilder().setDigest(true).build());
+        assertThat(status.getNodeId()).isEqualTo("n1");
+        assertThat(status.getDigest()).isEmpty();
+        assertThat(status.getLeases()).isZero();
+    }
+}
