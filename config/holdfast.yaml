@@ -126,8 +126,8 @@ upgrade:
   # it, and older versions can no longer read the log. To be able to go back after an upgrade, set this to the present
   # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later. If you
   # copy this file, leave this key out: in a later version the number would hold the cluster back.
-  # Default: 4. Allowed: 1 to 4.
-  max-feature-level: 4
+  # Default: 5. Allowed: 1 to 5.
+  max-feature-level: 5
 
 grpc:
   # Maximum size of a request; a larger one is refused with REQUEST_TOO_LARGE.
@@ -165,7 +165,7 @@ watch:
   # Default: 20000. Allowed: 1 to 1000000.
   max-watchers: 20000
   # Number of events that are kept for watches whose clients read slowly. A watch that is further behind ends with
-  # WATCH_TOO_SLOW.
+  # WATCH_TOO_SLOW. The buffer has 512 bytes for each event, so it keeps fewer events with large values.
   # Default: 65536. Allowed: 64 to 4194304.
   buffer-events: 65536
 

@@ -11,6 +11,10 @@ groups:
       - alert: HoldfastDisk
         expr: holdfast_disk_bad == 1 or disk_free_bytes / disk_total_bytes < 0.1
         for: 1m
+      - alert: HoldfastStoreFull
+        expr: max(holdfast_store_bytes / holdfast_store_limit_bytes) > 0.9
+        for: 1m
+        annotations: { summary: "New locks will soon be refused: release locks, or raise the heaps and store-mib" }
       - alert: HoldfastNodeBehind
         expr: scalar(max(holdfast_applied_index)) - holdfast_applied_index > 10000
         for: 2m

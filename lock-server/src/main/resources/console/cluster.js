@@ -91,6 +91,8 @@ const REMEDIES = {
   DISK_STALLED: 'Find out what else uses its disk, or replace the disk.',
   DISK_SLOW: 'Find out what else uses its disk, or replace the disk.',
   SNAPSHOT_FAILED: 'Free space on its disk; its log explains more.',
+  HEAP_TOO_SMALL: 'Give it a larger heap, or lower the limit store-mib.',
+  STORE_FULL: 'Release locks, or raise the heaps and then the limit store-mib.',
   CERTIFICATE_EXPIRES: 'Replace the certificate.',
   CERTIFICATE_INVALID: 'Replace the certificate.',
   RAFT_PORT_OPEN: 'Use TLS between the nodes (tls.raft).',

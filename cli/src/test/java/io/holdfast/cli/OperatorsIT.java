@@ -228,6 +228,47 @@ final class OperatorsIT {
         }
     }
 
+    @Test
+    void a_backup_is_made_from_the_folder_of_a_stopped_node_up_to_a_log_index() throws Exception {
+        MemberConfig self = new MemberConfig("n1", FreePort.next(), FreePort.next());
+        String at = self.client().toString();
+        Path lost = Files.writeString(
+                folder.resolve("lost.yaml"), ConfigText.of("test", "n1", folder.resolve("lost"), List.of(self)));
+        Path next = Files.writeString(
+                folder.resolve("next.yaml"), ConfigText.of("test", "n1", folder.resolve("next"), List.of(self)));
+        String file = folder.resolve("rescued.zip").toString();
+        long kept;
+        long dropped;
+        try (Node running = Node.start(ConfigFile.load(lost), reason -> {})) {
+            kept = token(CommandLineRun.of("acquire", "kept", "--ttl", "10m", "--endpoints", at));
+            dropped = token(CommandLineRun.of("acquire", "dropped", "--ttl", "10m", "--endpoints", at));
+            assertThat(CommandLineRun.of("backup", file, "--config", lost.toString())
+                            .err())
+                    .contains("in use by a running node");
+        }
+
+        assertThat(CommandLineRun.of("backup", file, "--config", lost.toString(), "--up-to", "999999"))
+                .satisfies(it -> {
+                    assertThat(it.code()).isEqualTo(1);
+                    assertThat(it.err()).contains("the log has no entry after");
+                });
+        assertThat(CommandLineRun.of("backup", file, "--up-to", "5").err()).contains("--up-to needs --config");
+        long index = kept / 65_536;
+        assertThat(CommandLineRun.of("backup", file, "--config", lost.toString(), "--up-to", "" + index)
+                        .out())
+                .contains("\nindex      " + index + ", term ");
+        assertThat(CommandLineRun.of("restore", file, "--config", next.toString(), "--force-new-epoch")
+                        .code())
+                .isZero();
+
+        try (Node restored = Node.start(ConfigFile.load(next), reason -> {})) {
+            assertThat(CommandLineRun.of("get", "kept", "--endpoints", at).out())
+                    .contains("token " + kept);
+            assertThat(token(CommandLineRun.of("acquire", "dropped", "--endpoints", at)))
+                    .isGreaterThan(dropped);
+        }
+    }
+
     private static long token(CommandLineRun acquired) {
         return Long.parseLong(acquired.out()
                 .lines()

@@ -13,6 +13,7 @@ import io.holdfast.client.ClusterAdmin;
 import io.holdfast.client.HoldfastClient;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -27,11 +28,13 @@ import picocli.CommandLine.Parameters;
         subcommands = BackupCommand.Verify.class,
         footer = {
             "",
+            "With --config, the backup is made from the data folder of a stopped node. This needs no cluster.",
             "FILE appears only when the backup in it is complete and verified. 'holdfast restore' creates a new cluster from it.",
-            "Exit code: 0 written and verified, 1 the node cannot make a backup, 2 FILE cannot be written, 3 no node answers.",
+            "Exit code: 0 written and verified, 1 the node or its data folder cannot give a backup, 2 FILE cannot be written or bad options, 3 no node answers.",
             "",
             "Examples:",
             "  holdfast backup /backups/locks-monday.zip",
+            "  holdfast backup last-state.zip --config /etc/holdfast/node.yaml --up-to 81233",
             "  holdfast backup verify /backups/locks-monday.zip"
         })
 public final class BackupCommand extends ClientCommand {
@@ -44,12 +47,50 @@ public final class BackupCommand extends ClientCommand {
     @Option(names = "--force", description = "Replace FILE if it exists.")
     private boolean isForced;
 
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "The configuration of a stopped node, whose data folder is read.")
+    private @Nullable Path config;
+
+    @Option(
+            names = "--up-to",
+            paramLabel = "INDEX",
+            description = "With --config: the last log entry in the backup (default: the last one in the folder).")
+    private @Nullable Long upTo;
+
     @Override
-    protected ExitCode run(HoldfastClient client) throws InterruptedException {
+    public ExitCode call() throws InterruptedException {
+        if (config == null) {
+            if (upTo != null) {
+                throw CommandFailure.usage(
+                        "up-to", "--up-to needs --config: only the log of a stopped node can be cut");
+            }
+            return super.call();
+        }
+        if (node != null) {
+            throw CommandFailure.usage(
+                    "node", "--node and --config exclude each other: the configuration names the node");
+        }
+        if (upTo != null && upTo < 1) {
+            throw CommandFailure.usage("up-to", "--up-to is " + upTo + "; it must be a log index, at least 1");
+        }
+        NewBackupFile target = target();
+        BackupInfo info =
+                BackupFiles.fromDataFolder(config, upTo == null ? OptionalLong.empty() : OptionalLong.of(upTo), target);
+        return print(json(target.file(), info), text(target.file(), info));
+    }
+
+    private NewBackupFile target() {
         if (file == null) {
             throw CommandFailure.usage("FILE", "FILE is missing: where should the backup be written?");
         }
-        NewBackupFile target = NewBackupFile.check(file, isForced);
+        return NewBackupFile.check(file, isForced);
+    }
+
+    @Override
+    protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        NewBackupFile target = target();
         BackupProgress progress = new BackupProgress();
         try {
             BackupInfo info = GracefulStop.run(

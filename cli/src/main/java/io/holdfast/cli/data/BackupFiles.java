@@ -5,15 +5,18 @@ import io.holdfast.cli.output.ByteSize;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
+import io.holdfast.client.BackupInfo;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
 import io.holdfast.server.backup.RestoreEpoch;
+import io.holdfast.server.backup.Sha256;
 import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.node.BackupRestorer;
+import io.holdfast.server.node.FolderBackup;
 import io.holdfast.server.node.StartException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +26,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
-/** Verifies and restores backups. It needs classes of the server, which the launcher leaves out for most commands; so the command classes, which the help always loads, do not contain this code. */
+/** Verifies and restores backups, and makes them from data folders. It needs classes of the server, which the launcher leaves out for most commands; so the command classes, which the help always loads, do not contain this code. */
 final class BackupFiles {
     private BackupFiles() {}
 
@@ -43,6 +46,36 @@ final class BackupFiles {
         } catch (IOException e) {
             throw CommandFailure.usage("FILE", backup + " cannot be read: " + e.getMessage());
         }
+    }
+
+    static BackupInfo fromDataFolder(Path config, OptionalLong upTo, NewBackupFile target) throws InterruptedException {
+        return target.write(out -> {
+            try {
+                ServerConfig node = ConfigFile.loadWithoutNode(config);
+                BackupManifest manifest = FolderBackup.write(node, upTo, target.folder(), out);
+                out.flush();
+                BackupManifest.Facts facts = manifest.facts();
+                return new BackupInfo(
+                        node.node(),
+                        facts.cluster(),
+                        facts.term(),
+                        facts.index(),
+                        facts.leaseTimeNanos(),
+                        facts.lastToken(),
+                        facts.digest(),
+                        manifest.contentBytes(),
+                        Files.size(target.part()),
+                        Sha256.of(target.part()));
+            } catch (ConfigException | StartException e) {
+                throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
+            } catch (UnusableBackupException e) {
+                throw new CommandFailure(
+                        ExitCode.NO,
+                        "BACKUP_UNUSABLE",
+                        "up-to",
+                        e.getMessage() + ". Choose another index with --up-to, or use the folder of another node");
+            }
+        });
     }
 
     static ExitCode verify(Path backup, OutputOptions output) {

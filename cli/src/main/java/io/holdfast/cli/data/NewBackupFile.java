@@ -54,11 +54,12 @@ record NewBackupFile(Path file, boolean isForced) {
         }
     }
 
-    private Path folder() {
+    Path folder() {
         return Objects.requireNonNull(file.getParent(), "an absolute file is in a folder");
     }
 
-    private Path part() {
+    /** {@return the file that contains the backup until it is verified} */
+    Path part() {
         return file.resolveSibling(file.getFileName() + ".part");
     }
 

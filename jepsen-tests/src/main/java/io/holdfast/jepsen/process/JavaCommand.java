@@ -31,7 +31,7 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
                         "-Xms64m",
-                        "-Xmx256m"),
+                        "-Xmx512m"),
                 // A node must not find files of tests, such as their log settings.
                 filtered(System.getProperty("java.class.path"), name -> !name.equals("test-classes")));
     }

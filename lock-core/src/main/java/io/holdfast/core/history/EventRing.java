@@ -87,7 +87,8 @@ public final class EventRing {
                 : wholeEvent(slot).lock().filter(name::equals).isPresent();
     }
 
-    void remove(long ordinal) {
+    /** Lets the garbage collector free the event with an ordinal. */
+    public void remove(long ordinal) {
         objects[slot(ordinal)] = null;
     }
 

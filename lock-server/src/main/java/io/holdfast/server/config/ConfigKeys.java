@@ -171,7 +171,7 @@ public final class ConfigKeys {
     public static final ConfigKey<Integer> WATCH_BUFFER_EVENTS =
             add(count("watch.buffer-events", "65536", 64, 4_194_304, """
             Number of events that are kept for watches whose clients read slowly. A watch that is further behind ends
-            with WATCH_TOO_SLOW."""));
+            with WATCH_TOO_SLOW. The buffer has 512 bytes for each event, so it keeps fewer events with large values."""));
 
     public static final ConfigKey<Optional<Path>> TLS_CERTIFICATE =
             add(optionalFile("tls.certificate", "a PEM file", """

@@ -101,6 +101,7 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
         Stream(ServerCallStreamObserver<CallAnswers> client) {
             this.client = client;
             client.setOnCancelHandler(this::cancel);
+            client.setOnReadyHandler(this::proceed);
             client.disableAutoRequest();
             client.request(1);
         }
@@ -180,7 +181,7 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
             message.clear();
         }
 
-        /** Reads the next message if there are not too many calls, or ends the stream if there is nothing left to do. */
+        /** Reads the next message if there are not too many calls and the client reads its answers, or ends the stream if there is nothing left to do. */
         private synchronized void proceed() {
             if (isOver || client.isCancelled()) {
                 return;
@@ -190,7 +191,7 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
                     end();
                     client.onCompleted();
                 }
-            } else if (!isReading && calls.size() < maxCalls) {
+            } else if (!isReading && calls.size() < maxCalls && client.isReady()) {
                 isReading = true;
                 client.request(1);
             }
@@ -209,11 +210,14 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
             cancel();
         }
 
-        private synchronized void fail(Status reason) {
-            if (!isOver && !client.isCancelled()) {
-                client.onError(reason.asRuntimeException());
+        private void fail(Status reason) {
+            synchronized (this) {
+                if (!isOver && !client.isCancelled()) {
+                    client.onError(reason.asRuntimeException());
+                }
+                end();
             }
-            cancel();
+            cancel(); // without the lock, because a call holds its own lock while it answers
         }
 
         private void cancel() {

@@ -130,6 +130,7 @@ final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImplBase {
                 .setFeatureLevelKnown(identity.maxFeatureLevel())
                 .setServing(health.isServing())
                 .setDataFolder(health.dataFolder())
+                .setHeapMib(Runtime.getRuntime().maxMemory() >> 20)
                 .setWallClockMs(System.currentTimeMillis())
                 .setMonotonicNs(System.nanoTime())
                 .setCertificateExpiresMs(

@@ -12,6 +12,7 @@ import java.time.Duration;
  * @param forwardTimeout how long a forwarded request can take, in addition to its wait time
  * @param maxPageSize maximum number of locks or sessions in one answer
  * @param maxWaiters maximum number of waiting requests in one answer
+ * @param maxCallBytes memory for the requests and responses under way
  */
 public record GrpcConfig(
         int maxRequestBytes,
@@ -20,4 +21,25 @@ public record GrpcConfig(
         Duration leaderWait,
         Duration forwardTimeout,
         int maxPageSize,
-        int maxWaiters) {}
+        int maxWaiters,
+        long maxCallBytes) {
+    /** Gives the calls an eighth of the heap. */
+    public GrpcConfig(
+            int maxRequestBytes,
+            int maxConnections,
+            int maxCallsPerConnection,
+            Duration leaderWait,
+            Duration forwardTimeout,
+            int maxPageSize,
+            int maxWaiters) {
+        this(
+                maxRequestBytes,
+                maxConnections,
+                maxCallsPerConnection,
+                leaderWait,
+                forwardTimeout,
+                maxPageSize,
+                maxWaiters,
+                Runtime.getRuntime().maxMemory() / 8);
+    }
+}

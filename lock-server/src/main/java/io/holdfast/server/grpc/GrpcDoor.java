@@ -24,6 +24,7 @@ import io.holdfast.server.redis.RedisEndpoint;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.InspectServiceGrpc;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.SessionServiceGrpc;
@@ -41,6 +42,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.logging.Level;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -93,6 +95,7 @@ public final class GrpcDoor {
     private final ApiServices services;
     private final List<ServerServiceDefinition> localServices;
     private final CallStreams callStreams;
+    private final CallMemory callMemory;
     private final Server server;
 
     /**
@@ -131,8 +134,11 @@ public final class GrpcDoor {
         PortCounts counts = access.limits().counts(ClientLimits.Port.CLIENT);
         Runnable onTooLarge = counts.tooLarge()::increment;
         services = new ApiServices(config, identity, store, cluster, router, peers, operations, watchers, onTooLarge);
+        callMemory = new CallMemory(config.maxCallBytes());
+        UnaryOperator<ServerServiceDefinition> guard =
+                service -> ServerInterceptors.intercept(access.secure(service), callMemory);
         List<ServerServiceDefinition> secured =
-                services.definitions().stream().map(access::secure).toList();
+                services.definitions().stream().map(guard).toList();
         localServices = secured.stream()
                 .map(service -> ServerInterceptors.intercept(service, metrics))
                 .toList();
@@ -144,6 +150,7 @@ public final class GrpcDoor {
                 .bossEventLoopGroup(acceptThread)
                 .workerEventLoopGroup(ioThreads)
                 .directExecutor()
+                .addStreamTracerFactory(CallMemory.incompleteRequests())
                 .maxInboundMessageSize(MAX_TRANSPORT_BYTES)
                 .maxInboundMetadataSize(MAX_HEADER_BYTES)
                 .maxConcurrentCallsPerConnection(config.maxCallsPerConnection())
@@ -157,10 +164,10 @@ public final class GrpcDoor {
                 // A client that opens and cancels calls in a loop costs the server more than itself (CVE-2023-44487).
                 .maxRstFramesPerWindow(MAX_CANCELS, CANCEL_WINDOW_SECONDS)
                 .addService(health.getHealthService())
-                .addService(access.secure(ProtoReflectionServiceV1.newInstance().bindService()));
+                .addService(guard.apply(ProtoReflectionServiceV1.newInstance().bindService()));
         secured.forEach(service -> builder.addService(StrictRequests.forServer(service)));
         builder.addService(StrictRequests.forServer(
-                access.secure(StrictRequests.parse(callStreams.service(), MAX_TRANSPORT_BYTES, onTooLarge))));
+                guard.apply(StrictRequests.parse(callStreams.service(), MAX_TRANSPORT_BYTES, onTooLarge))));
         // The last interceptor is the outermost one, so the metrics include refused calls.
         builder.intercept(peers.recognizer());
         security.secure(builder);
@@ -205,6 +212,11 @@ public final class GrpcDoor {
         return localServices;
     }
 
+    /** {@return the memory of the requests and responses under way} */
+    public long callBytes() {
+        return callMemory.usedBytes();
+    }
+
     /** {@return the port on which it listens} */
     public int port() {
         return server.getPort();
@@ -230,13 +242,13 @@ public final class GrpcDoor {
     }
 
     /**
-     * Asks another node for the highest feature level that it knows.
+     * Asks another node for its state.
      *
      * @param member the node
-     * @return the level; fails if the node does not answer within a second
+     * @return the state; fails if the node does not answer within a second
      */
-    public CompletionStage<Integer> featureLevelKnownBy(Cluster.Member member) {
-        return peers.featureLevelKnownBy(member);
+    public CompletionStage<GetNodeStatusResponse> statusOf(Cluster.Member member) {
+        return peers.status(member);
     }
 
     /**

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.WireFormat;
 import io.grpc.ForwardingServerCallListener;
@@ -41,6 +40,9 @@ import java.util.Objects;
  * <p>The parser throws the error inside of the chain of interceptors, and the interceptor ends the call with it.
  */
 final class StrictRequests implements ServerInterceptor {
+    /** More than the longest list that a valid request has. */
+    private static final int MAX_FIELDS = 131_072;
+
     private static final int MAX_INVALID_TEXTS = 8;
     private static final int MAX_SHOWN_BYTES = 24;
 
@@ -145,13 +147,28 @@ final class StrictRequests implements ServerInterceptor {
                 throw error(unreadable(e));
             }
             try {
+                requireFewFields(bytes);
                 @SuppressWarnings("unchecked") // the parser of a message returns messages of the same type
                 Q request = (Q) prototype.getParserForType().parseFrom(bytes);
                 return request;
-            } catch (InvalidProtocolBufferException e) {
+            } catch (IOException e) {
                 List<Violation> texts = new ArrayList<>();
                 findInvalidTexts(prototype.getDescriptorForType(), ByteString.copyFrom(bytes), "", texts);
                 throw error(texts.isEmpty() ? unreadable(e) : ApiException.invalid(texts));
+            }
+        }
+
+        /** Two bytes of a request can become an object, so its size alone does not limit its memory. */
+        private void requireFewFields(byte[] bytes) throws IOException {
+            if (bytes.length <= 2 * MAX_FIELDS) {
+                return;
+            }
+            CodedInputStream in = CodedInputStream.newInstance(bytes);
+            int fields = 0;
+            for (int tag = in.readTag(); tag != 0 && in.skipField(tag); tag = in.readTag()) {
+                if (++fields > MAX_FIELDS) {
+                    throw refuseSize("more than " + MAX_FIELDS + " items", MAX_FIELDS + " items");
+                }
             }
         }
 
@@ -178,11 +195,15 @@ final class StrictRequests implements ServerInterceptor {
 
         /** Counts the refusal, and returns its error. */
         private StatusRuntimeException refuseSize(String size) {
+            return refuseSize(size, maxBytes + " bytes");
+        }
+
+        private StatusRuntimeException refuseSize(String size, String limit) {
             onTooLarge.run();
             return error(ApiException.because(
                     ErrorReason.REQUEST_TOO_LARGE,
-                    "the request has " + size + "; it must be at most " + maxBytes + " bytes",
-                    Map.of("field", "request", "value", size, "limit", maxBytes + " bytes")));
+                    "the request has " + size + "; it must be at most " + limit,
+                    Map.of("field", "request", "value", size, "limit", limit)));
         }
 
         private ApiException unreadable(IOException e) {

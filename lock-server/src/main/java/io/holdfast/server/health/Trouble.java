@@ -29,6 +29,10 @@ public record Trouble(Kind kind, String message) {
         DISK_SLOW,
         /** The last snapshot could not be taken. */
         SNAPSHOT_FAILED,
+        /** The heap is too small for the limit {@code store-mib}, or for the data. */
+        HEAP_TOO_SMALL,
+        /** The store has reached its memory limit, or soon will. */
+        STORE_FULL,
         /** The certificate of the node has expired, or soon will. */
         CERTIFICATE_EXPIRES,
         /** Clients or other nodes refuse the certificate of the node. */

@@ -66,6 +66,21 @@ final class DataFolder implements AutoCloseable {
     }
 
     /**
+     * Locks the folder of a node that has run before.
+     *
+     * @throws StartException if it is not the folder of this node, or the node runs
+     */
+    static DataFolder openExisting(ServerConfig config) throws StartException {
+        if (Files.notExists(config.data().resolve(IDENTITY))) {
+            throw refused(config, "is not the data folder of a node: it has no file named " + IDENTITY);
+        }
+        if (inspect(config)) {
+            throw refused(config, "is in use by a running node; stop it first");
+        }
+        return open(config);
+    }
+
+    /**
      * Checks whether a node can use its folder, and changes nothing.
      *
      * @return whether another process uses it now

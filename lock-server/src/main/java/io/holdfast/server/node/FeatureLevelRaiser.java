@@ -2,8 +2,11 @@ package io.holdfast.server.node;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.Limit;
 import io.holdfast.server.grpc.leader.Cluster;
 import io.holdfast.server.proposer.ReplicatedStore;
+import io.holdfast.v1.GetNodeStatusResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +18,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Raises the feature level of the cluster when all members know and permit a higher one. Runs on the leader, on the timer's thread. Older versions cannot read the log after that, so a member that does not answer prevents the change.
+ *
+ * <p>If all heaps carry more than the default memory limit, the cluster starts with the limit that fits the smallest one.
+ * A large cluster therefore keeps granting locks when an upgrade introduces the limit.
  */
 final class FeatureLevelRaiser {
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelRaiser.class);
@@ -22,31 +28,48 @@ final class FeatureLevelRaiser {
     private static final long PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final String nodeId;
-    private final int highest;
+    private final Support own;
     private final Cluster cluster;
     private final ReplicatedStore store;
-    private final Function<Cluster.Member, CompletionStage<Integer>> levelOf;
+    private final Function<Cluster.Member, CompletionStage<Support>> supportOf;
     private final LongSupplier nanoTime;
     private long nextNanos;
 
     /**
+     * What a node, or each of several nodes, can do.
+     *
+     * @param level the highest feature level that it knows and permits
+     * @param heapMib its maximum heap
+     */
+    record Support(int level, long heapMib) {
+        static Support of(GetNodeStatusResponse status) {
+            // Versions without this field know only the first level.
+            return new Support(Math.max(1, status.getFeatureLevelKnown()), status.getHeapMib());
+        }
+
+        Support and(Support other) {
+            return new Support(Math.min(level, other.level), Math.min(heapMib, other.heapMib));
+        }
+    }
+
+    /**
      * Creates an object that does nothing until {@link #poll} is called.
      *
-     * @param highest the highest level that this node knows and permits
-     * @param levelOf asks another member for the highest level that it knows and permits
+     * @param own what this node can do
+     * @param supportOf asks another member what it can do
      */
     FeatureLevelRaiser(
             String nodeId,
-            int highest,
+            Support own,
             Cluster cluster,
             ReplicatedStore store,
-            Function<Cluster.Member, CompletionStage<Integer>> levelOf,
+            Function<Cluster.Member, CompletionStage<Support>> supportOf,
             LongSupplier nanoTime) {
         this.nodeId = nodeId;
-        this.highest = highest;
+        this.own = own;
         this.cluster = cluster;
         this.store = store;
-        this.levelOf = levelOf;
+        this.supportOf = supportOf;
         this.nanoTime = nanoTime;
         this.nextNanos = nanoTime.getAsLong();
     }
@@ -59,33 +82,39 @@ final class FeatureLevelRaiser {
         }
         nextNanos = now + PAUSE_NANOS;
         int level = store.readStale(LockTable::featureLevel).value();
-        if (level < highest) {
+        if (level < own.level()) {
             ask(level, cluster.view().members());
         }
     }
 
     private void ask(int level, List<Cluster.Member> members) {
-        CompletableFuture<Integer> lowest = CompletableFuture.completedFuture(highest);
+        CompletableFuture<Support> lowest = CompletableFuture.completedFuture(own);
         for (Cluster.Member member : members) {
             if (!member.id().equals(nodeId)) {
-                lowest = lowest.thenCombine(levelOf.apply(member), Math::min);
+                lowest = lowest.thenCombine(supportOf.apply(member), Support::and);
             }
         }
         var unused = lowest.whenComplete((known, failure) -> {
             // A new member has not been asked yet.
-            if (failure == null && known > level && cluster.view().members().equals(members)) {
+            if (failure == null
+                    && known.level() > level
+                    && cluster.view().members().equals(members)) {
                 raise(known);
             }
         });
     }
 
-    private void raise(int level) {
-        var unused = store.submit(new Command.RaiseFeatureLevel(level)).whenComplete((answer, failure) -> {
-            if (failure == null) {
-                LOG.info("The cluster has feature level {} from log index {}", level, answer.appliedIndex());
-            } else {
-                LOG.debug("The feature level was not raised; the next attempt follows", failure);
-            }
-        });
+    private void raise(Support all) {
+        int level = all.level();
+        int fitting = StoreMemory.limitFor(all.heapMib());
+        int storeMib = level >= FeatureLevel.STORE_BYTES && fitting > Limit.STORE_MIB.usual() ? fitting : 0;
+        var unused = store.submit(new Command.RaiseFeatureLevel(level, storeMib))
+                .whenComplete((answer, failure) -> {
+                    if (failure == null) {
+                        LOG.info("The cluster has feature level {} from log index {}", level, answer.appliedIndex());
+                    } else {
+                        LOG.debug("The feature level was not raised; the next attempt follows", failure);
+                    }
+                });
     }
 }

@@ -90,6 +90,7 @@ public final class Node implements AutoCloseable {
 
     // Only for the timer's thread.
     private Optional<String> lastLeader = Optional.empty();
+    private boolean wasHeapTooSmall;
 
     private Node(ServerConfig config, DataFolder folder, DoorSecurity security, FatalListener fatal) {
         this.config = config;
@@ -145,10 +146,10 @@ public final class Node implements AutoCloseable {
                 security);
         levels = new FeatureLevelRaiser(
                 config.node(),
-                config.get(ConfigKeys.MAX_FEATURE_LEVEL),
+                new FeatureLevelRaiser.Support(config.get(ConfigKeys.MAX_FEATURE_LEVEL), StoreMemory.heapMib()),
                 cluster,
                 proposer,
-                door::featureLevelKnownBy,
+                member -> door.statusOf(member).thenApply(FeatureLevelRaiser.Support::of),
                 System::nanoTime);
     }
 
@@ -208,6 +209,18 @@ public final class Node implements AutoCloseable {
                 "The cluster's feature level",
                 proposer,
                 it -> it.readStale(LockTable::featureLevel).value());
+        metrics.gauge(
+                "holdfast.store.bytes",
+                "Memory that sessions, locks, waiters and keys need",
+                cluster,
+                it -> it.memory().bytes());
+        metrics.gauge(
+                "holdfast.store.limit.bytes",
+                "The limit store-mib, in bytes",
+                cluster,
+                it -> it.memory().limitBytes());
+        metrics.gauge(
+                "holdfast.calls.bytes", "Memory of the requests and responses under way", door, GrpcDoor::callBytes);
         watchLimits(started.portCounts());
         metrics.gauge("holdfast.watchers", "Watchers of this node", watchers, WatchHub::watcherCount);
         StatusPages statusPages = new StatusPages(metrics, () -> health(started));
@@ -331,7 +344,9 @@ public final class Node implements AutoCloseable {
                         started.snapshotFailure(),
                         security.certificates().map(NodeCertificates::expires),
                         Stream.concat(
-                                        encryptionProblems().stream(),
+                                        Stream.concat(
+                                                cluster.memory().troubles(StoreMemory.heapMib()).stream(),
+                                                encryptionProblems().stream()),
                                         peerTroubles.list(started.wrongPeers(), view).stream())
                                 .toList(),
                         Instant.now()));
@@ -352,6 +367,7 @@ public final class Node implements AutoCloseable {
         security.certificates().ifPresent(NodeCertificates::reloadIfChanged);
         peerTroubles.reloadIfChanged();
         levels.poll();
+        warnOfHeap();
         cluster.freshness().poll();
         security.access().recheckStreams();
         OptionalLong silence = cluster.freshness().silenceMillis();
@@ -363,6 +379,14 @@ public final class Node implements AutoCloseable {
             lastLeader = view.leaderId();
             view.leader().ifPresent(door::followLeader);
         }
+    }
+
+    private void warnOfHeap() {
+        Optional<Trouble> tooSmall = cluster.memory().heapTooSmall(StoreMemory.heapMib());
+        if (tooSmall.isPresent() && !wasHeapTooSmall) {
+            LOG.warn("This node can run out of memory: {}", tooSmall.get().message());
+        }
+        wasHeapTooSmall = tooSmall.isPresent();
     }
 
     /** Stops the node: answers the present requests, transfers leadership and closes all parts. Takes less than five seconds. If another thread is closing the node, waits for it. */
@@ -457,7 +481,7 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    private static String version() {
+    static String version() {
         return Optional.ofNullable(Node.class.getPackage().getImplementationVersion())
                 .orElse("of a checkout");
     }

@@ -14,8 +14,8 @@ import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.members.MembershipResult;
 import io.holdfast.statemachine.snapshot.Checkpoint;
+import io.holdfast.statemachine.snapshot.PinnedState;
 import io.holdfast.statemachine.snapshot.StateFacts;
-import io.holdfast.statemachine.snapshot.StateStore;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -196,26 +196,27 @@ final class NodeOperations implements Operations, AutoCloseable {
         if (started == null) {
             throw notStarted();
         }
+        PinnedState pin;
         try {
-            var unused = started.takeSnapshot().get();
+            pin = started.pinSnapshot().get();
         } catch (ExecutionException e) {
             throw noSnapshot(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("the node is stopping", e);
         }
-        StateStore.Pin pin = started.pinSnapshot().orElseThrow(() -> new IOException("there is no snapshot"));
         try {
-            return new Pinned(manifest(started, pin), pin);
+            return new Pinned(manifest(version, pin), pin);
         } catch (IOException | RuntimeException e) {
             pin.close();
             throw e;
         }
     }
 
-    private BackupManifest manifest(RaftNode started, StateStore.Pin pin) throws IOException {
+    /** {@return the manifest of a backup with this state, made now by this version of the software} */
+    static BackupManifest manifest(String version, PinnedState pin) throws IOException {
         Checkpoint checkpoint = pin.checkpoint();
-        StateFacts facts = started.read(pin);
+        StateFacts facts = pin.facts();
         return BackupManifest.of(
                 version,
                 new BackupManifest.Facts(
@@ -230,7 +231,7 @@ final class NodeOperations implements Operations, AutoCloseable {
                 checkpoint.folder());
     }
 
-    private record Pinned(BackupManifest manifest, StateStore.Pin pin) implements PinnedSnapshot {
+    private record Pinned(BackupManifest manifest, PinnedState pin) implements PinnedSnapshot {
         @Override
         public Path folder() {
             return pin.checkpoint().folder();

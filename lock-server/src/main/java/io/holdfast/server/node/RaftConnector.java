@@ -55,6 +55,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     private volatile @Nullable RaftNode raft;
     private volatile @Nullable Proposer proposer;
     private volatile boolean isStopping;
+    private volatile StoreMemory memory = StoreMemory.EMPTY;
 
     /**
      * Creates a connector.
@@ -114,6 +115,11 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     /** From now on, it is normal that Raft stops. */
     void expectStop() {
         isStopping = true;
+    }
+
+    /** {@return the memory of the store after the last applied entry} */
+    StoreMemory memory() {
+        return memory;
     }
 
     Freshness freshness() {
@@ -204,11 +210,13 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
             access.update(table);
         }
         metrics.replica().count(applied, table);
+        memory = StoreMemory.of(table);
     }
 
     @Override
     public void onReplaced(LockTable table) {
         Objects.requireNonNull(proposer).onReplaced(table);
+        memory = StoreMemory.of(table);
         watchers.onReplaced(table);
         redis.onReplaced();
         access.update(table);

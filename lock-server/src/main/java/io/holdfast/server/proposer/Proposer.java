@@ -115,7 +115,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         this.wallTimeMillis = wallTimeMillis;
         this.lastProposalId = firstProposalId;
         this.answers = answers;
-        this.waiting = new WaitingAcquires(timer);
+        this.waiting = new WaitingAcquires(timer, Runtime.getRuntime().maxMemory() / 8);
         this.inbox = new Inbox(config);
         this.thread = new Thread(this::run, "holdfast-proposer");
     }
@@ -413,7 +413,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                 case PendingOperation.Write write -> {
                     Answer<Outcome> answer = new Answer<>(outcomes.next(), table.appliedIndex(), table.clockNanos());
                     if (answer.value() instanceof Outcome.Queued && write.canWait()) {
-                        waiting.add(write, answer);
+                        waiting.add(write, answer, deliveries);
                     } else if (!(answer.value() instanceof Outcome.Deferred)) {
                         deliveries.add(() -> write.answer().complete(answer));
                     }

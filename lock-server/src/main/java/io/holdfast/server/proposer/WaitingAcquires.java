@@ -10,37 +10,70 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.server.proposer.NoAnswerException.Why;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * The acquires that wait in the queue of a lock. They are answered when they get the lock, leave the queue, or have waited long enough. The queue itself is replicated, so no client loses its place if this node stops. Thread safe.
  */
 final class WaitingAcquires {
+    /** The objects of a waiting request, and the copies of its command. Less than its call counts for. */
+    private static final long REQUEST_BYTES = 1_024;
+
+    private static final long REQUEST_FACTOR = 2;
+
     private record Key(LeaseOwner owner, LockName name) {}
 
     private final RequestTimer timer;
 
-    // Guarded by itself.
-    private final Map<Key, List<Waiting>> acquires = new HashMap<>();
+    private final long maxBytes;
 
-    WaitingAcquires(RequestTimer timer) {
+    // Guarded by itself, and guards the bytes. The oldest come first.
+    private final SequencedMap<Key, List<Waiting>> acquires = new LinkedHashMap<>();
+    private long bytes;
+
+    /**
+     * Creates an empty set.
+     *
+     * @param maxBytes above this size, the oldest requests are answered early. The limit for calls does not cover them,
+     *     because they stay here after their callers have left
+     */
+    WaitingAcquires(RequestTimer timer, long maxBytes) {
+        this.maxBytes = maxBytes;
         this.timer = timer;
     }
 
     /** A waiting request. */
-    private record Waiting(Command.Once acquire, CompletableFuture<Answer<Outcome>> answer, Runnable cancelTimeout) {}
+    private record Waiting(
+            Command.Once acquire,
+            long bytes,
+            CompletableFuture<Answer<Outcome>> answer,
+            Answer<Outcome> queued,
+            Runnable cancelTimeout) {}
 
-    /** Adds an acquire that was just queued. */
-    void add(PendingOperation.Write write, Answer<Outcome> queued) {
+    /**
+     * Adds an acquire that was just queued.
+     *
+     * @param deliveries receives a task for each request that is answered early
+     */
+    void add(PendingOperation.Write write, Answer<Outcome> queued, List<Runnable> deliveries) {
         Command.Once acquire = (Command.Once) write.command();
         // An acquire of several locks gets and loses all of them together, so the events of the first lock are enough.
         Key key = new Key(acquire.owner(), acquire.name());
         synchronized (acquires) {
             Runnable cancel = timer.after(write.block(), () -> timeOut(key, write.answer(), queued));
-            acquires.computeIfAbsent(key, k -> new ArrayList<>(1)).add(new Waiting(acquire, write.answer(), cancel));
+            Waiting added = new Waiting(
+                    acquire, REQUEST_BYTES + REQUEST_FACTOR * write.bytes(), write.answer(), queued, cancel);
+            acquires.computeIfAbsent(key, k -> new ArrayList<>(1)).add(added);
+            bytes += added.bytes;
+            while (bytes > maxBytes) {
+                for (Waiting oldest : acquires.pollFirstEntry().getValue()) {
+                    forget(oldest);
+                    deliveries.add(() -> oldest.answer.complete(oldest.queued));
+                }
+            }
         }
     }
 
@@ -78,7 +111,7 @@ final class WaitingAcquires {
             List<CompletableFuture<Answer<Outcome>>> all = new ArrayList<>();
             acquires.values()
                     .forEach(list -> list.forEach(it -> {
-                        it.cancelTimeout.run();
+                        forget(it);
                         all.add(it.answer);
                     }));
             acquires.clear();
@@ -97,7 +130,7 @@ final class WaitingAcquires {
                 if (standing instanceof Outcome.Queued) {
                     return false;
                 }
-                it.cancelTimeout.run();
+                forget(it);
                 Answer<Outcome> answer = new Answer<>(standing, table.appliedIndex(), table.clockNanos());
                 deliveries.add(() -> it.answer.complete(answer));
                 return true;
@@ -106,6 +139,11 @@ final class WaitingAcquires {
                 acquires.remove(key);
             }
         }
+    }
+
+    private void forget(Waiting request) {
+        request.cancelTimeout.run();
+        bytes -= request.bytes;
     }
 
     private static Outcome standing(Command.Once command, LockTable table) {
@@ -119,9 +157,17 @@ final class WaitingAcquires {
     private void timeOut(Key key, CompletableFuture<Answer<Outcome>> answer, Answer<Outcome> queued) {
         synchronized (acquires) {
             List<Waiting> here = acquires.get(key);
-            if (here == null || !here.removeIf(it -> it.answer == answer)) {
+            Waiting due = here == null
+                    ? null
+                    : here.stream()
+                            .filter(it -> it.answer == answer)
+                            .findFirst()
+                            .orElse(null);
+            if (here == null || due == null) {
                 return;
             }
+            here.removeIf(it -> it.answer == answer);
+            bytes -= due.bytes;
             if (here.isEmpty()) {
                 acquires.remove(key);
             }

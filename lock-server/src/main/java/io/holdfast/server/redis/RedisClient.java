@@ -1,7 +1,7 @@
 package io.holdfast.server.redis;
 
-import io.holdfast.redis.keyspace.HolderCommands;
 import io.grpc.Context;
+import io.holdfast.redis.keyspace.HolderCommands;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.server.CommandSubmitter;
 import io.holdfast.redis.value.RedisReply;

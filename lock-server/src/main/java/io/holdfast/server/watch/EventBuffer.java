@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last events that this node applied, up to a limit. The history of the lock table cannot serve watchers, because no entry is applied while it is read.
+ * The last events that this node applied, up to a limit of their number and their size. The history of the lock table cannot serve watchers, because no entry is applied while it is read.
  *
  * <p>Thread safe: the thread that applies entries adds events and never waits for a watcher.
  */
@@ -20,12 +20,22 @@ final class EventBuffer {
     /** Below this feature level a lock table has no history. */
     private static final int HISTORY_LEVEL = 2;
 
+    /** The bytes that the buffer has for each of its slots. Usual events are smaller; of larger ones it keeps fewer. */
+    private static final long BYTES_PER_SLOT = 512;
+
+    private static final long MIN_BYTES = 1 << 20;
+
+    private final long maxBytes;
+
     // This object's lock guards all fields.
     // The ordinal of an event in the ring is its sequence plus one.
     private EventRing ring;
 
-    // For each slot: the number of the event in its log entry, and the object that watchers have read, if any.
+    // For each slot: the number of the event in its log entry, its size, and the object that watchers have read, if
+    // any.
     private final int[] numbers;
+    private final int[] sizes;
+    private long bytes;
     private final @Nullable PositionedEvent[] events;
 
     private long first;
@@ -37,6 +47,8 @@ final class EventBuffer {
     EventBuffer(int capacity) {
         ring = new EventRing(capacity);
         numbers = new int[capacity];
+        sizes = new int[capacity];
+        maxBytes = Math.max(MIN_BYTES, BYTES_PER_SLOT * capacity);
         events = new PositionedEvent[capacity];
     }
 
@@ -51,8 +63,9 @@ final class EventBuffer {
      */
     record Extent(long first, long next, long completeAfter, long appliedIndex, int restarts) {}
 
-    int capacity() {
-        return events.length;
+    /** {@return how many events the buffer keeps at present: its capacity, or fewer if they are large} */
+    synchronized int capacity() {
+        return bytes > maxBytes / 2 ? (int) (next - first) : events.length;
     }
 
     synchronized Extent extent() {
@@ -74,6 +87,7 @@ final class EventBuffer {
         boolean isNew = restarts == 0;
         if (isNew || applied < appliedIndex || !addHistory(table, appliedIndex)) {
             first = next;
+            bytes = 0;
             ring = new EventRing(events.length);
             Arrays.fill(events, null);
             completeAfter = table.featureLevel() < HISTORY_LEVEL ? applied : firstIndex(table) - 1;
@@ -106,15 +120,26 @@ final class EventBuffer {
     }
 
     private void put(long logIndex, int number, long leaseTimeNanos, long wallTimeMillis, Event event) {
-        if (next - first == events.length) {
-            completeAfter = ring.logIndex(first + 1);
-            first++;
+        LoggedEvent added = new LoggedEvent(next + 1, logIndex, leaseTimeNanos, wallTimeMillis, event);
+        int size = added.size();
+        while (first < next && (next - first == events.length || bytes + size > maxBytes)) {
+            removeOldest();
         }
-        ring.put(new LoggedEvent(next + 1, logIndex, leaseTimeNanos, wallTimeMillis, event));
+        ring.put(added);
         int slot = ring.slot(next + 1);
         numbers[slot] = number;
-        events[slot] = null;
+        sizes[slot] = size;
+        bytes += size;
         next++;
+    }
+
+    private void removeOldest() {
+        int slot = ring.slot(first + 1);
+        completeAfter = ring.logIndex(first + 1);
+        ring.remove(first + 1);
+        events[slot] = null;
+        bytes -= sizes[slot];
+        first++;
     }
 
     /**

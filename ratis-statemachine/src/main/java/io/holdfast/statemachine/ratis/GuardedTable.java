@@ -9,33 +9,58 @@ import io.holdfast.statemachine.ratis.config.SnapshotPolicy.ChangeCounts;
 import io.holdfast.statemachine.ratis.wire.RaftTrace;
 import io.holdfast.statemachine.snapshot.LoadedTable;
 import io.holdfast.statemachine.snapshot.SnapshotChanges;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.jspecify.annotations.Nullable;
 
 /** Holds the lock table of a node and lets one thread use it at a time: the thread that applies log entries, or a reader. Thread safe. */
 final class GuardedTable {
     private final ReentrantLock lock = new ReentrantLock();
-    private LoadedTable loaded = new LoadedTable(new LockTable(Limits.DEFAULT), Optional.empty(), 0);
+
+    // Null while a snapshot is loaded, and for good if that has failed.
+    private @Nullable LoadedTable loaded = new LoadedTable(new LockTable(Limits.DEFAULT), Optional.empty(), 0);
     // Term of the last applied log entry.
     private long appliedTerm;
 
-    void replace(LoadedTable replacement) {
+    /** Reads a table from the disk. */
+    interface Source {
+        LoadedTable load() throws IOException;
+    }
+
+    /**
+     * Replaces the table. The old one is dropped first, because both together need not fit the heap (invariant I8).
+     * Readers wait meanwhile.
+     *
+     * @param onLoaded is called before another thread can read the new table
+     */
+    void replace(Source source, Consumer<LoadedTable> onLoaded) throws IOException {
         lock.lock();
         try {
+            loaded = null;
+            LoadedTable replacement = source.load();
             loaded = replacement;
             appliedTerm = replacement.term();
+            onLoaded.accept(replacement);
         } finally {
             lock.unlock();
         }
     }
 
+    private LoadedTable current() {
+        if (loaded == null) {
+            throw new IllegalStateException("this node has no state, because its snapshot could not be loaded");
+        }
+        return loaded;
+    }
+
     <T> T read(Function<LockTable, T> query) {
         lock.lock();
         try {
-            return query.apply(loaded.table());
+            return query.apply(current().table());
         } finally {
             lock.unlock();
         }
@@ -44,7 +69,7 @@ final class GuardedTable {
     void use(Consumer<LockTable> action) {
         lock.lock();
         try {
-            action.accept(loaded.table());
+            action.accept(current().table());
         } finally {
             lock.unlock();
         }
@@ -58,7 +83,7 @@ final class GuardedTable {
     ChangeCounts apply(TermIndex position, Entry entry, ReplicaListener listener) {
         lock.lock();
         try {
-            LockTable table = loaded.table();
+            LockTable table = current().table();
             Applied applied = table.apply(
                     new Position(position.getIndex(), entry.leaseTimeNanos(), entry.wallTimeMillis()),
                     entry.commands());
@@ -76,7 +101,8 @@ final class GuardedTable {
     SnapshotChanges takeChanges() {
         lock.lock();
         try {
-            return new SnapshotChanges(loaded.table().takeChanges(), appliedTerm, loaded.generation());
+            return new SnapshotChanges(
+                    current().table().takeChanges(), appliedTerm, current().generation());
         } finally {
             lock.unlock();
         }

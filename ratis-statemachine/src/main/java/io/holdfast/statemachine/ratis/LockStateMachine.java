@@ -22,7 +22,9 @@ import io.holdfast.statemachine.ratis.wire.FolderSync;
 import io.holdfast.statemachine.ratis.wire.RaftTrace;
 import io.holdfast.statemachine.ratis.wire.StoredLog;
 import io.holdfast.statemachine.snapshot.LoadedTable;
+import io.holdfast.statemachine.snapshot.PinnedState;
 import io.holdfast.statemachine.snapshot.SnapshotChanges;
+import io.holdfast.statemachine.snapshot.StateFacts;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -63,6 +65,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class LockStateMachine extends BaseStateMachine {
     private static final Logger LOG = LoggerFactory.getLogger(LockStateMachine.class);
+
+    private static final String WAY_OUT =
+            ". If this stops all nodes, make a backup that ends before the entry with 'holdfast backup --up-to', and restore it";
 
     private final GuardedTable table = new GuardedTable();
     private final ReplicaListener listener;
@@ -146,7 +151,7 @@ public final class LockStateMachine extends BaseStateMachine {
         StateStore opened = new StateStore(
                 storage.getStorageDir().getRoot().toPath(), node.cluster(), Limits.DEFAULT, node.keyspaces());
         store = opened;
-        replaceTable(opened.load());
+        loadTable(opened);
         List<String> ids = node.members().stream()
                 .map(RaftNodeConfig.Member::nodeId)
                 .sorted()
@@ -155,12 +160,15 @@ public final class LockStateMachine extends BaseStateMachine {
         snapshotter = new Snapshotter(opened, policy, new SnapshotSource(), System::nanoTime);
     }
 
-    private void replaceTable(LoadedTable loaded) {
+    private void loadTable(StateStore from) throws IOException {
+        table.replace(from::load, this::onLoaded);
+    }
+
+    private void onLoaded(LoadedTable loaded) {
         // Ratis continues with the log entry after this checkpoint, so it must be the one that was loaded and not a
         // newer one.
         loaded.checkpoint().ifPresent(snapshots::set);
-        table.replace(loaded);
-        table.use(listener::onReplaced);
+        listener.onReplaced(loaded.table());
         setLastAppliedTermIndex(
                 loaded.index() == 0 ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(loaded.term(), loaded.index()));
     }
@@ -194,7 +202,8 @@ public final class LockStateMachine extends BaseStateMachine {
         StateStore opened = Objects.requireNonNull(store);
         try {
             reloads.begin(getServer().join().getDivision(getGroupId()));
-            replaceTable(opened.loadInstalled());
+            opened.checkInstalled();
+            loadTable(opened);
         } catch (IOException e) {
             throw stop("The snapshot from the leader cannot be used: " + e.getMessage(), e);
         }
@@ -219,15 +228,19 @@ public final class LockStateMachine extends BaseStateMachine {
      * @return the newest snapshot. Fails with an {@link IOException} if there is no state yet or the disk fails
      */
     CompletableFuture<SnapshotTaken> requestSnapshot() {
+        return request(Snapshotter::request);
+    }
+
+    /** Does the same for a backup. The caller must close the result. */
+    CompletableFuture<PinnedState> requestPinned() {
+        return request(Snapshotter::requestPinned);
+    }
+
+    private <T> CompletableFuture<T> request(Function<Snapshotter, CompletableFuture<T>> request) {
         Snapshotter taker = snapshotter;
         return taker == null
                 ? CompletableFuture.failedFuture(new IOException("this node is not a member of the cluster yet"))
-                : taker.request();
-    }
-
-    /** {@return the checkpoints of this node; empty before Ratis has opened the log} */
-    Optional<StateStore> store() {
-        return Optional.ofNullable(store);
+                : request.apply(taker);
     }
 
     /** Gives the {@link Snapshotter} access to the lock table and to Ratis. */
@@ -240,6 +253,15 @@ public final class LockStateMachine extends BaseStateMachine {
         @Override
         public SnapshotChanges takeChanges() {
             return table.takeChanges();
+        }
+
+        @Override
+        public Snapshotter.ChangesWithFacts takeChangesWithFacts() {
+            return table.read(current -> {
+                SnapshotChanges changes = table.takeChanges();
+                return new Snapshotter.ChangesWithFacts(
+                        changes, StateFacts.of(current, changes.changes().store()));
+            });
         }
 
         @Override
@@ -278,7 +300,9 @@ public final class LockStateMachine extends BaseStateMachine {
         } catch (RuntimeException | Error e) {
             hasFailedEntry = true;
             String failure = "Log entry " + logged.getIndex() + " cannot be applied: ";
-            throw e instanceof UnreadableRecordException ? stop(failure + e.getMessage(), null) : stop(failure + e, e);
+            throw e instanceof UnreadableRecordException
+                    ? stop(failure + e.getMessage(), null)
+                    : stop(failure + e + WAY_OUT, e);
         }
         updateLastAppliedTermIndex(logged.getTerm(), logged.getIndex());
         return CompletableFuture.completedFuture(Message.EMPTY);

@@ -25,8 +25,7 @@ import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.ratis.wire.PeerRpc;
 import io.holdfast.statemachine.ratis.wire.RaftPortCounts;
 import io.holdfast.statemachine.ratis.wire.WrongPeers;
-import io.holdfast.statemachine.snapshot.StateFacts;
-import io.holdfast.statemachine.snapshot.StateStore;
+import io.holdfast.statemachine.snapshot.PinnedState;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -441,28 +440,12 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Protects the newest snapshot from deletion.
+     * Takes a snapshot for a backup, and protects it from deletion.
      *
-     * @return the pin, which the caller must close; empty if there is no snapshot
-     * @throws IOException if the snapshot cannot be read
+     * @return the snapshot, which the caller must close. Fails like {@link #takeSnapshot}
      */
-    public Optional<StateStore.Pin> pinSnapshot() throws IOException {
-        Optional<StateStore> store = stateMachine.store();
-        return store.isPresent() ? store.get().pinNewest() : Optional.empty();
-    }
-
-    /**
-     * Calculates the values that identify the state in a snapshot. It restores the whole state, which can take seconds.
-     *
-     * @param snapshot a snapshot of this node that is still pinned
-     * @return the values
-     * @throws IOException if the snapshot cannot be read
-     */
-    public StateFacts read(StateStore.Pin snapshot) throws IOException {
-        return stateMachine
-                .store()
-                .orElseThrow(() -> new IOException("this node is not a member of the cluster yet"))
-                .read(snapshot.checkpoint());
+    public CompletableFuture<PinnedState> pinSnapshot() {
+        return stateMachine.requestPinned();
     }
 
     /** {@return why the last snapshot failed; empty if it succeeded or there was none} */

@@ -69,7 +69,13 @@ record Checkpoints(Path folder, Path drafts) {
      * @throws DamagedDataException if its manifest is damaged or does not match the name of the folder
      */
     Optional<Checkpoint> newest() throws IOException {
-        List<Path> all = newestFirst();
+        return newestUpTo(Long.MAX_VALUE);
+    }
+
+    /** Does the same for the checkpoints up to a log index. */
+    Optional<Checkpoint> newestUpTo(long lastIndex) throws IOException {
+        List<Path> all =
+                newestFirst().stream().filter(it -> index(it) <= lastIndex).toList();
         if (all.isEmpty()) {
             return Optional.empty();
         }

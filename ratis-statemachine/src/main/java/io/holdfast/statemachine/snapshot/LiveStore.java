@@ -13,6 +13,7 @@ import io.holdfast.statemachine.codec.UnreadableRecordException;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -41,6 +42,7 @@ import org.rocksdb.WriteOptions;
 final class LiveStore implements AutoCloseable {
     private static final long MEGABYTE = 1 << 20;
     private static final long MAX_BATCH_BYTES = 32 << 10;
+    private static final long BYTES_PER_HEAP_CHECK = 256 << 10;
 
     /** After this many records, other threads get the processor if all cores are busy. */
     private static final int RECORDS_PER_TURN = 128;
@@ -183,6 +185,8 @@ final class LiveStore implements AutoCloseable {
             return result;
         } catch (RocksDBException e) {
             throw failure("read", e);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         } catch (UnreadableRecordException | IllegalArgumentException e) {
             throw new DamagedDataException(folder, -1, "the snapshot is invalid: " + e.getMessage());
         }
@@ -191,6 +195,7 @@ final class LiveStore implements AutoCloseable {
     /** Iterates once over the records that follow the record of the store. */
     private static final class Images implements Iterator<Image> {
         private final RocksIterator records;
+        private long uncheckedBytes;
 
         Images(RocksIterator records) {
             this.records = records;
@@ -206,9 +211,19 @@ final class LiveStore implements AutoCloseable {
             if (!records.isValid()) {
                 throw new NoSuchElementException();
             }
-            Image image = ImageCodec.decode(records.key(), records.value());
+            byte[] key = records.key();
+            byte[] value = records.value();
             records.next();
-            return image;
+            uncheckedBytes += key.length + value.length;
+            if (uncheckedBytes > BYTES_PER_HEAP_CHECK) {
+                uncheckedBytes = 0;
+                try {
+                    HeapTooSmallException.requireRoom();
+                } catch (HeapTooSmallException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+            return ImageCodec.decode(key, value);
         }
     }
 

@@ -150,13 +150,12 @@ public final class StateStore implements AutoCloseable {
     }
 
     /**
-     * Verifies, syncs and loads the checkpoint that Ratis has received from the leader.
+     * Verifies and syncs the checkpoint that Ratis has received from the leader, before it is loaded.
      *
-     * @return the table, which only the caller uses
      * @throws FailedSyncException if the disk does not confirm
-     * @throws IOException in the same cases as {@link #check} and {@link #load}
+     * @throws IOException in the same cases as {@link #check}
      */
-    public LoadedTable loadInstalled() throws IOException {
+    public void checkInstalled() throws IOException {
         Checkpoint installed = checkpoints
                 .newest()
                 .orElseThrow(() -> new IOException("there is no checkpoint in " + checkpoints.folder()));
@@ -164,7 +163,6 @@ public final class StateStore implements AutoCloseable {
         installed.verify();
         installed.force();
         FailedSyncException.forceFolder(root);
-        return load();
     }
 
     /**
@@ -279,23 +277,25 @@ public final class StateStore implements AutoCloseable {
     }
 
     /**
-     * Calculates the values that identify the state in a checkpoint. It restores the whole state, so it temporarily needs as much memory as the lock table of the node.
+     * Copies a checkpoint of a stopped node into this new store, and changes nothing in the folder of that node.
      *
-     * @param checkpoint a pinned checkpoint of this store
-     * @return the values
-     * @throws IOException if the checkpoint cannot be read
+     * @param otherRoot the folder of the Raft group of that node
+     * @param upToIndex the newest checkpoint up to this log index is copied; none if there is no such checkpoint
+     * @throws IOException if the checkpoint is damaged, belongs to another cluster, or cannot be copied
      */
-    public StateFacts read(Checkpoint checkpoint) throws IOException {
-        Files.createDirectories(checkpoints.drafts());
-        Path copy = Files.createTempDirectory(checkpoints.drafts(), "read");
-        try (LiveStore opened = LiveStore.open(copy, Optional.of(checkpoint))) {
-            return new StateFacts(
-                    opened.store().clockNanos(),
-                    opened.store().lastToken(),
-                    opened.restore(limits, keyspaces).digest());
-        } finally {
-            Folders.delete(copy);
+    public void copyFrom(Path otherRoot, long upToIndex) throws IOException {
+        Optional<Checkpoint> chosen = Checkpoints.in(otherRoot).newestUpTo(upToIndex);
+        if (chosen.isEmpty()) {
+            return;
         }
+        Checkpoint source = chosen.get();
+        requireCluster(source, cluster);
+        source.verify();
+        Path draft = Files.createDirectory(checkpoints.draft(source.term(), source.index()));
+        for (Path file : source.files()) {
+            Files.copy(file, draft.resolve(file.getFileName()));
+        }
+        var unused = checkpoints.publish(draft, source.term(), source.index());
     }
 
     /**

@@ -175,12 +175,12 @@ class ImageCodecTest {
     void an_unknown_feature_level_is_rejected_with_both_levels_in_the_message() throws IOException {
         byte[] stored = HEX.parseHex(STORED.getProperty("store"));
         StoreRecord newer =
-                StoreRecord.parseFrom(stored).toBuilder().setFeatureLevel(5).build();
+                StoreRecord.parseFrom(stored).toBuilder().setFeatureLevel(6).build();
 
         assertThatThrownBy(() -> ImageCodec.decodeStore(newer.toByteArray()))
                 .isInstanceOf(UnreadableRecordException.class)
-                .hasMessageContaining("feature level 5")
-                .hasMessageContaining("up to 4")
+                .hasMessageContaining("feature level 6")
+                .hasMessageContaining("up to 5")
                 .hasMessageContaining("newer version");
     }
 

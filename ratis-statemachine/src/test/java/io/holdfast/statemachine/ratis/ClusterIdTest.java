@@ -20,7 +20,7 @@ import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.wire.PeerConnection;
 import io.holdfast.statemachine.ratis.wire.PeerHeader;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
-import io.holdfast.statemachine.snapshot.StateStore;
+import io.holdfast.statemachine.snapshot.PinnedState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -201,7 +201,7 @@ class ClusterIdTest {
     private Path backup(RaftNode node) throws Exception {
         Path copy = Files.createDirectories(folder.resolve("backup"));
         var unused = node.takeSnapshot().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        try (StateStore.Pin pin = node.pinSnapshot().orElseThrow()) {
+        try (PinnedState pin = node.pinSnapshot().get()) {
             for (Path file : pin.checkpoint().files()) {
                 Files.copy(file, copy.resolve(file.getFileName()));
             }

@@ -62,13 +62,13 @@ class LockStateMachineTest {
 
     @Test
     void an_entry_of_a_newer_format_stops_the_node() {
-        // An entry with format 5, a correct checksum and the body "x".
+        // An entry with format 99, a correct checksum and the body "x".
         machine.notifyTermIndexUpdated(3, 0);
-        byte[] newer = HexFormat.of().parseHex("080515ebab67661a0178");
+        byte[] newer = HexFormat.of().parseHex("086315fa15f9da1a0178");
 
         assertThatThrownBy(() -> apply(machine, 1, newer)).hasMessageContaining("entry 1 cannot be applied");
 
-        assertStopped("Log entry 1 cannot be applied: log format 5 is not supported");
+        assertStopped("Log entry 1 cannot be applied: log format 99 is not supported");
     }
 
     @Test

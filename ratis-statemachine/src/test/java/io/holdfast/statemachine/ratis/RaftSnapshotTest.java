@@ -10,7 +10,7 @@ import io.holdfast.statemachine.ratis.config.SnapshotPolicy;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
 import io.holdfast.statemachine.snapshot.Checkpoint;
-import io.holdfast.statemachine.snapshot.StateStore;
+import io.holdfast.statemachine.snapshot.PinnedState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -181,7 +181,7 @@ class RaftSnapshotTest {
         replicas.startAll();
         commit("lock", 1);
         snapshot(replicas.leader());
-        try (StateStore.Pin pin = replicas.leader().node().pinSnapshot().orElseThrow()) {
+        try (PinnedState pin = replicas.leader().node().pinSnapshot().get()) {
             for (int i = 0; i < 4; i++) {
                 commit("more-" + i, 1);
                 snapshot(replicas.leader());

@@ -35,7 +35,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The permission that each method of the API needs. {@code docs/security.md} contains the same table, which a test compares. */
-final class MethodPermissions {
+public final class MethodPermissions {
     private static final Map<String, Rule> RULES = new HashMap<>();
     private static final Pattern UNLIMITED = Pattern.compile("(Renew|Release|GiveUp|Close|KeepAlive|CarryCalls).*");
 
@@ -123,12 +123,12 @@ final class MethodPermissions {
     }
 
     /** {@return whether a client can send only some requests of this kind in a second: not if it keeps or returns a lock with them} */
-    static boolean isLimited(MethodDescriptor<?, ?> method) {
+    public static boolean isLimited(MethodDescriptor<?, ?> method) {
         return !UNLIMITED.matcher(String.valueOf(method.getBareMethodName())).matches();
     }
 
     /** {@return whether a node answers a method while it does not know the permissions, so that tools can explain why} */
-    static boolean explainsOutage(MethodDescriptor<?, ?> method) {
+    public static boolean explainsOutage(MethodDescriptor<?, ?> method) {
         return Stream.of(ClusterServiceGrpc.getGetNodeStatusMethod(), ClusterServiceGrpc.getListNodeStatusesMethod())
                 .anyMatch(it -> it.getFullMethodName().equals(method.getFullMethodName()));
     }

@@ -168,16 +168,6 @@ public final class PeerForwarder implements AutoCloseable {
     }
 
     /**
-     * Asks a node for the highest feature level that it knows.
-     *
-     * @return the level; fails if the node does not answer within a second
-     */
-    public CompletionStage<Integer> featureLevelKnownBy(Cluster.Member member) {
-        // Versions without this field know only the first level.
-        return status(member).thenApply(it -> Math.max(1, it.getFeatureLevelKnown()));
-    }
-
-    /**
      * Asks a node for its state.
      *
      * @return the state; fails if the node does not answer within a second, or another node answers

@@ -77,6 +77,8 @@ public final class RaftSettings {
         RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("256KB"));
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SEGMENT);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SEGMENT);
+        // At its start, Ratis keeps the entries of this many files in memory, whatever their size. The default is 6.
+        RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, APPEND_BUFFER);
         RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("8MB"));
     }

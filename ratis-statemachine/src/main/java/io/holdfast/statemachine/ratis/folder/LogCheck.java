@@ -146,7 +146,7 @@ public final class LogCheck {
         rewrite(file, bytes, end);
     }
 
-    private static SegmentBytes read(SegmentFile file) throws IOException {
+    static SegmentBytes read(SegmentFile file) throws IOException {
         if (Files.size(file.path()) > RaftSettings.MAX_SEGMENT_FILE_BYTES) {
             throw new DamagedDataException(
                     file.path(), -1, "the file is larger than " + RaftSettings.MAX_SEGMENT_FILE_BYTES + " bytes");

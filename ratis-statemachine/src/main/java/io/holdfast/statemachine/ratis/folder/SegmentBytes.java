@@ -108,6 +108,12 @@ final class SegmentBytes {
         }
     }
 
+    /** {@return the entry in a record of this file} */
+    LogEntryProto entryOf(LogRecord record) throws InvalidProtocolBufferException {
+        int entry = record.offset() + sizeBytes(record.offset());
+        return LogEntryProto.parseFrom(ByteBuffer.wrap(bytes, entry, record.end() - CHECKSUM_BYTES - entry));
+    }
+
     /** {@return the end of the record at this position according to its size field, which can be after the end of the file; empty if the size is invalid} */
     OptionalInt endBySize(int offset) {
         int sizeBytes = sizeBytes(offset);

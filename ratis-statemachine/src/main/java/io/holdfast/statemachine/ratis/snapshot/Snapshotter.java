@@ -4,7 +4,9 @@ import io.holdfast.statemachine.ratis.config.SnapshotPolicy;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
 import io.holdfast.statemachine.snapshot.Checkpoint;
 import io.holdfast.statemachine.snapshot.FailedSyncException;
+import io.holdfast.statemachine.snapshot.PinnedState;
 import io.holdfast.statemachine.snapshot.SnapshotChanges;
+import io.holdfast.statemachine.snapshot.StateFacts;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -63,6 +65,9 @@ public final class Snapshotter implements AutoCloseable {
         /** {@return the records that changed since the previous call} */
         SnapshotChanges takeChanges();
 
+        /** {@return the same, and the facts of the state at that moment} This stops the log for longer. */
+        ChangesWithFacts takeChangesWithFacts();
+
         /** Tells Ratis that there is a new checkpoint, so that it deletes older log entries. */
         void announce();
 
@@ -71,6 +76,14 @@ public final class Snapshotter implements AutoCloseable {
 
         /** Stops the node, because its disk has failed. */
         void fail(String reason);
+    }
+
+    /** The changes of a snapshot, and the facts of the state in it. */
+    public record ChangesWithFacts(SnapshotChanges changes, StateFacts facts) {}
+
+    /** Work for the thread. */
+    private interface Job<T> {
+        T run() throws IOException;
     }
 
     public Snapshotter(StateStore store, SnapshotPolicy policy, Replica replica, LongSupplier nanoTime) {
@@ -114,7 +127,7 @@ public final class Snapshotter implements AutoCloseable {
 
     private void takeScheduled() {
         try {
-            var unused = take();
+            var unused = run(this::takeCurrent);
         } catch (IOException e) {
             LOG.debug("The snapshot failed", e);
         } finally {
@@ -128,11 +141,25 @@ public final class Snapshotter implements AutoCloseable {
      * @return the newest snapshot. Fails with an {@link IOException} if there is no state yet or the disk fails
      */
     public CompletableFuture<SnapshotTaken> request() {
-        CompletableFuture<SnapshotTaken> taken = new CompletableFuture<>();
+        return submit(this::takeCurrent);
+    }
+
+    /**
+     * Takes a snapshot for a backup. Its facts come from the lock table, because a second copy of the state need not fit
+     * the heap (invariant I8).
+     *
+     * @return the snapshot, which the caller must close. Fails like {@link #request}
+     */
+    public CompletableFuture<PinnedState> requestPinned() {
+        return submit(this::takePinned);
+    }
+
+    private <T> CompletableFuture<T> submit(Job<T> job) {
+        CompletableFuture<T> taken = new CompletableFuture<>();
         try {
             thread.execute(() -> {
                 try {
-                    taken.complete(take());
+                    taken.complete(run(job));
                 } catch (IOException | RuntimeException e) {
                     taken.completeExceptionally(e);
                 }
@@ -148,12 +175,12 @@ public final class Snapshotter implements AutoCloseable {
         return failure;
     }
 
-    private SnapshotTaken take() throws IOException {
+    private <T> T run(Job<T> job) throws IOException {
         try {
             if (unsaved != null) {
                 var unused = save(unsaved, 0, nanoTime.getAsLong());
             }
-            return takeCurrent();
+            return job.run();
         } catch (FailedSyncException e) {
             replica.fail(String.valueOf(e.getMessage()));
             throw e;
@@ -167,10 +194,36 @@ public final class Snapshotter implements AutoCloseable {
         Optional<Checkpoint> newest = store.newest();
         if (replica.appliedIndex() == newest.map(Checkpoint::index).orElse(0L)) {
             return newest.map(it -> new SnapshotTaken(it.term(), it.index(), false, 0, 0, 0, it.bytes()))
-                    .orElseThrow(() -> new IOException("there is no state yet: no log entry has been applied"));
+                    .orElseThrow(Snapshotter::noState);
         }
         long startNanos = nanoTime.getAsLong();
-        SnapshotChanges changes = replica.takeChanges();
+        return saveNew(replica.takeChanges(), startNanos);
+    }
+
+    private PinnedState takePinned() throws IOException {
+        long savedIndex = store.newest().map(Checkpoint::index).orElse(0L);
+        long startNanos = nanoTime.getAsLong();
+        ChangesWithFacts taken = replica.takeChangesWithFacts();
+        if (taken.changes().index() != savedIndex) {
+            var unused = saveNew(taken.changes(), startNanos);
+        }
+        StateStore.Pin pin = store.pinNewest().orElseThrow(Snapshotter::noState);
+        if (pin.checkpoint().index() != taken.changes().index()) {
+            pin.close();
+            throw replaced();
+        }
+        return new PinnedState(pin, taken.facts());
+    }
+
+    private static IOException noState() {
+        return new IOException("there is no state yet: no log entry has been applied");
+    }
+
+    private static IOException replaced() {
+        return new IOException("this node received a snapshot from the leader in the meantime");
+    }
+
+    private SnapshotTaken saveNew(SnapshotChanges changes, long startNanos) throws IOException {
         long blockedNanos = nanoTime.getAsLong() - startNanos;
         logBytes.set(0);
         lastChangesNanos = startNanos;
@@ -181,8 +234,7 @@ public final class Snapshotter implements AutoCloseable {
         unsaved = changes;
         Optional<Checkpoint> saved = write(changes);
         unsaved = null;
-        Checkpoint checkpoint = saved.orElseThrow(
-                () -> new IOException("this node received a snapshot from the leader in the meantime"));
+        Checkpoint checkpoint = saved.orElseThrow(Snapshotter::replaced);
         replica.announce();
         store.deleteOld(policy.keep() + (replica.isSending() ? EXTRA_WHILE_SENDING : 0));
         SnapshotTaken taken = new SnapshotTaken(

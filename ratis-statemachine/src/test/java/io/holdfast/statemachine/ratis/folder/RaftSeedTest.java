@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.Replicas;
-import io.holdfast.statemachine.snapshot.StateStore;
+import io.holdfast.statemachine.snapshot.PinnedState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,11 +43,11 @@ class RaftSeedTest {
         }
         RaftNode node = lost.leader().node();
         var unused = node.takeSnapshot().get(Replicas.PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        try (StateStore.Pin pin = node.pinSnapshot().orElseThrow()) {
+        try (PinnedState pin = node.pinSnapshot().get()) {
             for (Path file : pin.checkpoint().files()) {
                 Files.copy(file, copy.resolve(file.getFileName()));
             }
-            digest = node.read(pin).digest();
+            digest = pin.facts().digest();
         }
     }
 

@@ -1,0 +1,85 @@
+package io.holdfast.server.node;
+
+import io.holdfast.core.LockTable;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.Limit;
+import io.holdfast.server.health.Trouble;
+import io.holdfast.server.health.Trouble.Kind;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The memory of the store at one log index, and what it means for the heap of a node (invariant I8).
+ *
+ * @param bytes what the store uses
+ * @param limitMib the limit {@code store-mib}
+ * @param isLimited whether the feature level of the cluster has that limit
+ */
+record StoreMemory(long bytes, int limitMib, boolean isLimited) {
+    static final StoreMemory EMPTY = new StoreMemory(0, Limit.STORE_MIB.usual(), false);
+
+    private static final int MIB_SHIFT = 20;
+
+    /** The heap that a node needs without any lock: for the histories, the cache of the log, and its buffers. */
+    private static final long BASE_MIB = 192;
+
+    /** Each MiB of the store needs as much again, for a snapshot and as room for the garbage collector. */
+    private static final long HEAP_PER_MIB = 2;
+
+    private static final int NEARLY_FULL_PERCENT = 90;
+
+    static StoreMemory of(LockTable table) {
+        return new StoreMemory(table.bytes(), table.storeMib(), table.featureLevel() >= FeatureLevel.STORE_BYTES);
+    }
+
+    /** {@return the maximum heap of this process} */
+    static long heapMib() {
+        return Runtime.getRuntime().maxMemory() >> MIB_SHIFT;
+    }
+
+    /** {@return the largest limit that a heap carries; at least 0} */
+    static int limitFor(long heapMib) {
+        return Math.clamp((heapMib - BASE_MIB) / HEAP_PER_MIB, 0, Limit.STORE_MIB.highest());
+    }
+
+    long limitBytes() {
+        return (long) limitMib << MIB_SHIFT;
+    }
+
+    private long usedMib() {
+        return Math.ceilDiv(bytes, 1L << MIB_SHIFT);
+    }
+
+    /** {@return the problems of a node with this store and this heap} */
+    List<Trouble> troubles(long heapMib) {
+        return Stream.concat(heapTooSmall(heapMib).stream(), nearlyFull().stream())
+                .toList();
+    }
+
+    Optional<Trouble> heapTooSmall(long heapMib) {
+        long neededMib = BASE_MIB + HEAP_PER_MIB * Math.max(limitMib, usedMib());
+        // Some collectors report a little less than -Xmx, and the last request can exceed the limit a little.
+        if (heapMib >= neededMib - neededMib / 16) {
+            return Optional.empty();
+        }
+        boolean isData = usedMib() > limitMib;
+        return Optional.of(new Trouble(
+                Kind.HEAP_TOO_SMALL,
+                "the heap of " + heapMib + " MiB is too small for "
+                        + (isData ? "the " + usedMib() + " MiB in the store" : "the limit store-mib of " + limitMib)
+                        + ": start the node with HOLDFAST_SERVER_OPTS=-Xmx" + neededMib + "m"
+                        + (isData ? "" : ", or lower the limit")));
+    }
+
+    private Optional<Trouble> nearlyFull() {
+        if (!isLimited || bytes < limitBytes() / 100 * NEARLY_FULL_PERCENT) {
+            return Optional.empty();
+        }
+        return Optional.of(new Trouble(
+                Kind.STORE_FULL,
+                "the store uses " + usedMib() + " of " + limitMib + " MiB, so new locks "
+                        + (bytes >= limitBytes() ? "are" : "will soon be")
+                        + " refused: release locks, or raise the heaps and then the limit store-mib"));
+    }
+}

@@ -1,0 +1,149 @@
+package io.holdfast.server.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.v1.AcquireAllRequest;
+import io.holdfast.v1.AcquireRequest;
+import io.holdfast.v1.CallAnswers;
+import io.holdfast.v1.CallServiceGrpc;
+import io.holdfast.v1.Calls;
+import io.holdfast.v1.ListLocksRequest;
+import io.holdfast.v1.LockServiceGrpc;
+import io.holdfast.v1.RenewRequest;
+import io.holdfast.v1.Terms;
+import io.holdfast.v1.Want;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The memory of calls under way is limited, and is free again when they end (invariant I8). */
+class CallMemoryTest {
+    private static final int MAX_BYTES = 256 << 10;
+
+    private final TestDoor door = new TestDoor(
+            "n1",
+            new GrpcConfig(
+                    1 << 20, 100, 1_000, Duration.ofSeconds(2), Duration.ofSeconds(10), 1_000, 10_000, MAX_BYTES),
+            0);
+
+    @BeforeEach
+    void lead() {
+        door.cluster.add(door.member());
+        door.cluster.isLedBy("n1");
+        door.store.raiseFeatureLevel();
+    }
+
+    @AfterEach
+    void close() {
+        door.close();
+    }
+
+    private static AcquireRequest large(String name) {
+        return Requests.acquire(name, "A")
+                .setTerms(Terms.newBuilder().setValue("x".repeat(4_096)))
+                .build();
+    }
+
+    private String listOrError() {
+        try {
+            return "locks: "
+                    + door.locks()
+                            .listLocks(ListLocksRequest.getDefaultInstance())
+                            .getLocksCount();
+        } catch (StatusRuntimeException e) {
+            return TestDoor.infoOf(e).getReason();
+        }
+    }
+
+    @Test
+    void responses_that_a_client_does_not_read_stop_new_calls_but_no_renewal() {
+        for (int i = 0; i < 200; i++) {
+            var unused = door.locks().acquire(large("lock-" + i));
+        }
+        List<ClientCall<?, ?>> unread = new ArrayList<>();
+
+        // The connection takes some of them into its own buffers.
+        await().pollInterval(Duration.ofMillis(1))
+                .atMost(Duration.ofSeconds(60))
+                .until(() -> {
+                    ClientCall<Calls, CallAnswers> call =
+                            door.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
+                    unread.add(call);
+                    call.start(new ClientCall.Listener<>() {}, new Metadata());
+                    call.sendMessage(lists(20));
+                    return listOrError().equals("OVERLOADED") && door.door.callBytes() > MAX_BYTES;
+                });
+
+        assertThat(door.door.callBytes())
+                .as("one response of 900 KB can exceed the limit")
+                .isLessThan(8L << 20);
+        RenewRequest renew =
+                RenewRequest.newBuilder().setName("lock-0").setOwnerId("A").build();
+        assertThat(door.locks().renew(renew).hasRenewed()).isTrue();
+
+        unread.forEach(call -> call.cancel("the client leaves", null));
+        await().until(() -> door.door.callBytes() == 0);
+        assertThat(listOrError()).isEqualTo("locks: 100");
+    }
+
+    private static Calls lists(int count) {
+        Calls.Builder calls = Calls.newBuilder();
+        for (int number = 1; number <= count; number++) {
+            calls.addCallsBuilder()
+                    .setNumber(number)
+                    .setMethod(LockServiceGrpc.getListLocksMethod().getFullMethodName())
+                    .setRequest(ListLocksRequest.newBuilder()
+                            .setPageSize(1_000)
+                            .build()
+                            .toByteString());
+        }
+        return calls.build();
+    }
+
+    @Test
+    void a_request_that_does_not_fit_is_refused_while_it_arrives() {
+        AcquireAllRequest.Builder request = Requests.acquireAll("A");
+        for (int i = 0; i < 128; i++) {
+            request.addWantsBuilder().setName("lock-" + i).setTerms(large("any").getTerms());
+        }
+
+        assertThatThrownBy(() -> door.locks().acquireAll(request.build())).hasMessageContaining("fill the memory");
+
+        await().until(() -> door.door.callBytes() == 0);
+    }
+
+    @Test
+    void calls_that_fail_leave_nothing_behind() {
+        assertThatThrownBy(() -> door.locks().acquire(Requests.acquire("", "A").build()))
+                .hasMessageContaining("name");
+        door.cluster.hasNoLeader();
+        assertThatThrownBy(() -> door.locks()
+                        .withDeadlineAfter(200, TimeUnit.MILLISECONDS)
+                        .acquire(large("a")))
+                .isInstanceOf(StatusRuntimeException.class);
+
+        await().until(() -> door.door.callBytes() == 0);
+    }
+
+    @Test
+    void a_request_with_too_many_items_is_refused_before_they_become_objects() {
+        try (TestDoor usual = TestDoor.leading()) {
+            AcquireAllRequest request = Requests.acquireAll("A")
+                    .addAllWants(Collections.nCopies(200_000, Want.getDefaultInstance()))
+                    .build();
+
+            assertThatThrownBy(() -> usual.locks().acquireAll(request)).hasMessageContaining("more than 131072 items");
+        }
+    }
+}
