@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -214,18 +215,51 @@ final class OperatorsIT {
                 .endsWith("\nnext       start the node\n");
         assertThat(CommandLineRun.of(confirmed)).satisfies(it -> {
             assertThat(it.code()).isEqualTo(2);
-            assertThat(it.err()).contains("is not empty: it contains identity");
+            assertThat(it.err()).contains("is not empty: it contains cluster-id");
         });
 
+        String at = fresh.client().toString();
+        long last;
+        String clusterId;
         try (Node restored = Node.start(ConfigFile.load(config), reason -> {})) {
             assertThat(restored).isNotNull();
-            String at = fresh.client().toString();
             assertThat(CommandLineRun.of("get", "restored/1", "--endpoints", at).out())
                     .contains("locked by A")
                     .contains(", token " + token(held) + ")");
-            assertThat(token(CommandLineRun.of("acquire", "restored/2", "--endpoints", at)))
-                    .isGreaterThan(lost + (1L << 49));
+            last = token(CommandLineRun.of("acquire", "restored/2", "--endpoints", at));
+            assertThat(last).isGreaterThan(lost + (1L << 49));
+            clusterId = clusterId(at);
         }
+
+        // This cluster is lost, too, and the same file is restored again.
+        Files.move(folder.resolve("new"), folder.resolve("lost"));
+        String epoch = Long.toString(Instant.now().getEpochSecond() + 1);
+        assertThat(CommandLineRun.of(
+                                "restore",
+                                backup.toString(),
+                                "--config",
+                                config.toString(),
+                                "--force-new-epoch",
+                                "--epoch",
+                                epoch)
+                        .code())
+                .isZero();
+        try (Node again = Node.start(ConfigFile.load(config), reason -> {})) {
+            assertThat(again).isNotNull();
+            assertThat(token(CommandLineRun.of("acquire", "restored/2", "--endpoints", at)))
+                    .isGreaterThan(last);
+            assertThat(clusterId(at)).hasSize(32).isNotEqualTo(clusterId);
+        }
+    }
+
+    private static String clusterId(String endpoint) throws IOException, InterruptedException {
+        return CommandLineRun.of("cluster", "status", "--endpoints", endpoint)
+                .out()
+                .lines()
+                .filter(line -> line.startsWith("cluster id "))
+                .findFirst()
+                .orElseThrow()
+                .substring("cluster id ".length());
     }
 
     @Test

@@ -127,7 +127,7 @@ public final class GrpcDoor {
             DoorSecurity security) {
         TRANSPORT_LOG.setLevel(Level.OFF);
         readThreads.allowCoreThreadTimeOut(true);
-        peers = new PeerForwarder(identity.nodeId(), cluster::clusterId, config.forwardTimeout(), ioThreads, security);
+        peers = new PeerForwarder(identity.nodeId(), cluster, config.forwardTimeout(), ioThreads, security);
         LeaderRouter router =
                 new LeaderRouter(identity.nodeId(), cluster, store, peers, config.leaderWait(), timer, readThreads);
         AccessControl access = security.access();

@@ -42,7 +42,7 @@ public final class InMemoryDoor {
         Cluster cluster = new SingleNode(new Cluster.Member(NODE, endpoint, endpoint));
         // Neither the forwarder nor the timer starts a thread, because this node always leads.
         PeerForwarder peers = new PeerForwarder(
-                NODE, () -> "", GRPC.forwardTimeout(), new DefaultEventLoopGroup(1), DoorSecurity.NONE);
+                NODE, cluster, GRPC.forwardTimeout(), new DefaultEventLoopGroup(1), DoorSecurity.NONE);
         LeaderRouter router = new LeaderRouter(
                 NODE,
                 cluster,

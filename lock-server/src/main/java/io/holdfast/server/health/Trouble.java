@@ -39,7 +39,7 @@ public record Trouble(Kind kind, String message) {
         CERTIFICATE_INVALID,
         /** Every program that reaches the Raft port can change the cluster. */
         RAFT_PORT_OPEN,
-        /** A Raft address leads to another node than the member, or a node of another cluster sends requests. */
+        /** The address of a member leads to another node, or a node of another cluster sends requests. */
         WRONG_PEER,
         /** The members in the configuration file are not those of the cluster. */
         MEMBERS_DIFFER

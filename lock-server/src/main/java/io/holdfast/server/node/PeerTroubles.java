@@ -22,6 +22,7 @@ final class PeerTroubles {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTroubles.class);
 
     private final Path file;
+    private final String nodeId;
 
     /** The members in the configuration file, which the node will use at its next start. */
     private volatile List<Cluster.Member> configured;
@@ -31,6 +32,7 @@ final class PeerTroubles {
 
     PeerTroubles(ServerConfig config) {
         this.file = config.file();
+        this.nodeId = config.node();
         this.configured = members(config);
     }
 
@@ -65,8 +67,8 @@ final class PeerTroubles {
         Set<String> inFile = describe(configured);
         List<Trouble> troubles = new ArrayList<>();
         if (!refusals.isEmpty()) {
-            troubles.add(
-                    new Trouble(Trouble.Kind.WRONG_PEER, "Raft messages are refused: " + String.join("; ", refusals)));
+            troubles.add(new Trouble(
+                    Trouble.Kind.WRONG_PEER, "messages between nodes are refused: " + String.join("; ", refusals)));
         }
         // Without a leader, the members that this node knows can be out of date.
         if (view.leaderId().isPresent() && !inFile.equals(describe(view.members()))) {
@@ -79,9 +81,11 @@ final class PeerTroubles {
         return troubles;
     }
 
-    private static Set<String> describe(List<Cluster.Member> members) {
+    /** The node needs only the addresses of the others to find its cluster. A single node can change its own. */
+    private Set<String> describe(List<Cluster.Member> members) {
         Set<String> texts = new TreeSet<>();
-        members.forEach(member -> texts.add(member.id() + " at " + member.raftAddress()));
+        members.forEach(
+                member -> texts.add(member.id().equals(nodeId) ? nodeId : member.id() + " at " + member.raftAddress()));
         return texts;
     }
 }

@@ -163,6 +163,14 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         return id().filter(ClusterId::isRestored).map(ClusterId::index).orElse(0L);
     }
 
+    @Override
+    public void reportWrongPeer(String reason) {
+        RaftNode started = raft;
+        if (started != null) {
+            started.reportWrongPeer(reason);
+        }
+    }
+
     private Optional<ClusterId> id() {
         RaftNode started = raft;
         return started == null ? Optional.empty() : started.clusterId();

@@ -4,6 +4,7 @@ import io.holdfast.server.grpc.leader.Cluster;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A node's view of the cluster, controlled by the test. Thread safe. */
 public final class FakeCluster implements Cluster {
@@ -13,6 +14,8 @@ public final class FakeCluster implements Cluster {
     private Optional<String> waiting = Optional.empty();
 
     private volatile String clusterId = "";
+
+    public final List<String> wrongPeers = new CopyOnWriteArrayList<>();
 
     FakeCluster(String nodeId) {
         this.nodeId = nodeId;
@@ -37,6 +40,11 @@ public final class FakeCluster implements Cluster {
     @Override
     public String clusterId() {
         return clusterId;
+    }
+
+    @Override
+    public void reportWrongPeer(String reason) {
+        wrongPeers.add(reason);
     }
 
     synchronized void waitsFor(String what) {

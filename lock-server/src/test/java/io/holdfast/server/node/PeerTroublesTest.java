@@ -54,8 +54,16 @@ class PeerTroublesTest {
     }
 
     @Test
+    void a_single_node_can_change_its_address() {
+        List<Cluster.Member> before = List.of(new Cluster.Member("n1", "old-host:7401", "old-host:7411"));
+        Cluster.View view = new Cluster.View(Cluster.Role.LEADER, 3, Optional.of("n1"), true, before, Optional.empty());
+
+        assertThat(troubles.list(List.of(), view)).isEmpty();
+    }
+
+    @Test
     void refused_messages_are_reported_also_without_a_leader() {
         assertThat(troubles.list(List.of("a", "b"), view(Optional.empty())))
-                .containsExactly(new Trouble(Trouble.Kind.WRONG_PEER, "Raft messages are refused: a; b"));
+                .containsExactly(new Trouble(Trouble.Kind.WRONG_PEER, "messages between nodes are refused: a; b"));
     }
 }

@@ -145,6 +145,11 @@ public final class RaftNode implements AutoCloseable {
         return port.refusals().recent();
     }
 
+    /** Adds a refusal at another port to {@link #wrongPeers}, and logs it unless it is a repetition. */
+    public void reportWrongPeer(String reason) {
+        port.refusals().report(reason);
+    }
+
     /** {@return a probe with the identity of this node, which the caller must close} */
     PeerProbe newProbe() {
         return new PeerProbe(config, check);

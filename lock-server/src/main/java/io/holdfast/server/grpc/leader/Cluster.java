@@ -16,6 +16,9 @@ public interface Cluster {
         return "";
     }
 
+    /** Reports that the client address of a member leads to another node. */
+    default void reportWrongPeer(String reason) {}
+
     /** {@return the log index after which the cluster began its log when it was restored; 0 if there is none} */
     default long restoredIndex() {
         return 0;

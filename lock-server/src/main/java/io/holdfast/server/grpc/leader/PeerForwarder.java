@@ -42,7 +42,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Forwards requests to other nodes and returns their responses. Keeps one connection to each node. Thread safe. */
@@ -50,10 +49,15 @@ public final class PeerForwarder implements AutoCloseable {
     private static final Context.Key<Boolean> IS_FORWARDED = Context.keyWithDefault("holdfast-forwarded", false);
 
     /** The node for which a request is meant, and the id of the sender's cluster. Older versions send neither. */
-    static final Metadata.Key<String> TO_NODE = Metadata.Key.of("holdfast-to-node", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> TO_NODE =
+            Metadata.Key.of("holdfast-to-node", Metadata.ASCII_STRING_MARSHALLER);
 
-    static final Metadata.Key<String> TO_CLUSTER =
+    private static final Metadata.Key<String> TO_CLUSTER =
             Metadata.Key.of("holdfast-to-cluster", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Marks the refusal of such a request. Its sender reports it, because any client could send the two headers. */
+    private static final Metadata.Key<String> WRONG_NODE =
+            Metadata.Key.of("holdfast-wrong-node", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final long STATUS_TIMEOUT_MILLIS = 1_000;
     private static final long CLOSE_NANOS = 300_000_000;
@@ -62,7 +66,7 @@ public final class PeerForwarder implements AutoCloseable {
     private final EventLoopGroup ioThreads;
     private final DoorSecurity security;
     private final String nodeId;
-    private final Supplier<String> clusterId;
+    private final Cluster cluster;
 
     // By endpoint: a member with a new address gets a new connection.
     private final Map<String, Peer> peers = new ConcurrentHashMap<>();
@@ -71,27 +75,23 @@ public final class PeerForwarder implements AutoCloseable {
      * Creates a forwarder without connections.
      *
      * @param nodeId this node
-     * @param clusterId the id of its cluster; empty while it is unknown
+     * @param cluster has the id of the cluster, and is told if an address leads to another node
      * @param timeout how long a forwarded request can take, in addition to its wait time
      */
     public PeerForwarder(
-            String nodeId,
-            Supplier<String> clusterId,
-            Duration timeout,
-            EventLoopGroup ioThreads,
-            DoorSecurity security) {
+            String nodeId, Cluster cluster, Duration timeout, EventLoopGroup ioThreads, DoorSecurity security) {
         this.timeout = timeout;
         this.ioThreads = ioThreads;
         this.security = security;
         this.nodeId = nodeId;
-        this.clusterId = clusterId;
+        this.cluster = cluster;
     }
 
     private ClientInterceptor marker(Cluster.Member member) {
         Metadata headers = new Metadata();
         headers.put(AccessControl.FORWARDED_BY, nodeId);
         headers.put(TO_NODE, member.id());
-        headers.put(TO_CLUSTER, clusterId.get());
+        headers.put(TO_CLUSTER, cluster.clusterId());
         return MetadataUtils.newAttachHeadersInterceptor(headers);
     }
 
@@ -119,13 +119,14 @@ public final class PeerForwarder implements AutoCloseable {
                         Objects.requireNonNullElse(headers.get(TO_NODE), ""),
                         Objects.requireNonNullElse(headers.get(TO_CLUSTER), ""),
                         nodeId,
-                        clusterId.get());
+                        cluster.clusterId());
                 if (wrong.isPresent()) {
                     StatusRuntimeException refusal = StatusMapper.of(
                             ApiException.because(ErrorReason.NO_LEADER, wrong.get()),
                             call.getMethodDescriptor().getFullMethodName());
-                    call.close(
-                            refusal.getStatus(), Objects.requireNonNullElseGet(refusal.getTrailers(), Metadata::new));
+                    Metadata trailers = Objects.requireNonNullElseGet(refusal.getTrailers(), Metadata::new);
+                    trailers.put(WRONG_NODE, nodeId);
+                    call.close(refusal.getStatus(), trailers);
                     return new ServerCall.Listener<>() {};
                 }
                 return headers.containsKey(AccessControl.FORWARDED_BY)
@@ -164,7 +165,14 @@ public final class PeerForwarder implements AutoCloseable {
                         options.withDeadlineAfter(timeLeft.toNanos(), TimeUnit.NANOSECONDS)
                                 .withStreamTracerFactory(forwarded));
         peer.start(call, () -> ClientCalls.asyncUnaryCall(call, request, forwarded));
-        return forwarded.response.whenComplete((response, failure) -> peer.calls.remove(call));
+        return forwarded.response.whenComplete((response, failure) -> {
+            peer.calls.remove(call);
+            if (failure instanceof StatusRuntimeException refusal
+                    && refusal.getTrailers() != null
+                    && refusal.getTrailers().containsKey(WRONG_NODE)) {
+                cluster.reportWrongPeer(String.valueOf(refusal.getStatus().getDescription()));
+            }
+        });
     }
 
     /**
@@ -183,8 +191,9 @@ public final class PeerForwarder implements AutoCloseable {
                 GetNodeStatusRequest.getDefaultInstance(),
                 status);
         return status.response.thenApply(answer -> {
-            mismatch(member.id(), clusterId.get(), answer.getNodeId(), answer.getClusterId())
+            mismatch(member.id(), cluster.clusterId(), answer.getNodeId(), answer.getClusterId())
                     .ifPresent(wrong -> {
+                        cluster.reportWrongPeer(wrong);
                         throw ApiException.because(ErrorReason.MEMBER_NOT_READY, wrong);
                     });
             return answer;

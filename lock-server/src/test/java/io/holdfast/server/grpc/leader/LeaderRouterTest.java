@@ -93,6 +93,7 @@ class LeaderRouterTest {
 
         assertThat(TestDoor.infoOf(failure(() -> acquire(misled))).getReason()).isEqualTo("NO_LEADER");
 
+        assertThat(misled.cluster.wrongPeers).containsOnly("the client address of n9 leads to node n1");
         assertThat(leader.store.commandCount()).isZero();
     }
 

@@ -30,7 +30,7 @@ public final class WrongPeers {
     }
 
     /** Records a refusal, and logs it unless it is a repetition. */
-    synchronized void report(String reason) {
+    public synchronized void report(String reason) {
         String text = reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH))
                 .replaceAll("\\p{Cntrl}", "?");
         forgetOld();
