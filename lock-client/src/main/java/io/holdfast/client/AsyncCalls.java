@@ -1,24 +1,21 @@
 package io.holdfast.client;
 
 import com.google.errorprone.annotations.CheckReturnValue;
-import io.holdfast.client.internal.acquire.Uninterruptibly;
-import java.util.OptionalLong;
+import io.holdfast.client.internal.acquire.LockAcquirer;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Function;
 
 /**
  * The calls that can take long, as futures. Thread safe.
  *
- * <p>Each call uses a thread of {@link ClientBuilder#executor} until it ends. If a future is cancelled, the client gives up the place in the queue, or releases the lock if it was just granted. A future fails with the {@link HoldfastException} itself.
+ * <p>Each call uses a thread of {@link ClientBuilder#executor} until it ends. If a future is cancelled, the client gives up the place in the queue, or releases the lock if it was just granted and no other request of the session has it. A future fails with the {@link HoldfastException} itself.
  */
 public final class AsyncCalls {
-    private static final Logger LOG = LoggerFactory.getLogger(AsyncCalls.class);
 
     private final HoldfastClient client;
     private final Executor executor;
@@ -45,11 +42,10 @@ public final class AsyncCalls {
      */
     @CheckReturnValue
     public CompletableFuture<Acquisition> acquire(LockRequest request) {
-        return call(() -> client.acquire(request), unwanted -> {
-            if (unwanted instanceof Acquisition.Granted granted) {
-                release(granted.grant().name(), () -> client.release(granted.grant()));
-            }
-        });
+        return call(
+                () -> client.send(request, LockRequest.FOREVER, holder -> {}),
+                HoldfastClient::acquisition,
+                AsyncCalls::undo);
     }
 
     /**
@@ -60,14 +56,10 @@ public final class AsyncCalls {
      */
     @CheckReturnValue
     public CompletableFuture<LockSetAcquisition> acquireAll(LockSetRequest request) {
-        return call(() -> client.acquireAll(request), unwanted -> {
-            if (unwanted instanceof LockSetAcquisition.Granted granted) {
-                LockSetGrant all = granted.grant();
-                release(
-                        all.names().get(0),
-                        () -> client.releaseAll(all.names(), all.owner(), OptionalLong.of(all.token())));
-            }
-        });
+        return call(
+                () -> client.sendAll(request, LockRequest.FOREVER, holder -> {}),
+                HoldfastClient::setAcquisition,
+                AsyncCalls::undo);
     }
 
     /**
@@ -80,7 +72,7 @@ public final class AsyncCalls {
      */
     @CheckReturnValue
     public CompletableFuture<HeldLock> hold(LockRequest request, RenewalTerms terms, LeaseListener listener) {
-        return call(() -> client.locks().hold(request, terms, listener), HeldLock::close);
+        return call(() -> client.locks().hold(request, terms, listener), lock -> lock, HeldLock::close);
     }
 
     /**
@@ -90,16 +82,16 @@ public final class AsyncCalls {
      * @return released, or that it was no longer held
      */
     public CompletableFuture<ReleaseResult> release(Grant grant) {
-        return call(() -> client.release(grant), done -> {});
+        return call(() -> client.release(grant), result -> result, done -> {});
     }
 
     /** Runs a call in another thread. If the future was cancelled meanwhile, {@code undo} gets the result. */
-    private <T> CompletableFuture<T> call(Callable<T> call, Consumer<T> undo) {
+    private <R, T> CompletableFuture<T> call(Callable<R> call, Function<R, T> convert, Consumer<R> undo) {
         Call<T> future = new Call<>();
         FutureTask<Void> task = new FutureTask<>(() -> {
             try {
-                T result = call.call();
-                if (!future.complete(result)) {
+                R result = call.call();
+                if (!future.complete(convert.apply(result))) {
                     undo.accept(result);
                 }
             } catch (InterruptedException e) {
@@ -115,11 +107,9 @@ public final class AsyncCalls {
         return future;
     }
 
-    private static void release(String name, Uninterruptibly.Call<ReleaseResult> release) {
-        try {
-            Uninterruptibly.run(release);
-        } catch (HoldfastException e) {
-            LOG.warn("{} is not released: it stays locked until its lease expires. {}", name, e.getMessage());
+    private static void undo(LockAcquirer.Result unwanted) {
+        if (unwanted instanceof LockAcquirer.Result.Granted granted) {
+            granted.undo().run();
         }
     }
 

@@ -30,6 +30,9 @@ public final class EventStream implements Watch.Source<LockEvent> {
     private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(20).toNanos();
     private static final long MAX_PAUSE_NANOS = Duration.ofMillis(500).toNanos();
 
+    /** Versions without cluster ids skip twice as many log indexes at a restore. With their nodes, only this shows it. */
+    private static final long RESTORE_GAP = 1L << 33;
+
     private final Router router;
     private final ClientClock clock;
     private final WatchRequest request;
@@ -39,6 +42,9 @@ public final class EventStream implements Watch.Source<LockEvent> {
     // The next event to receive; index 0 stands for the next one that happens.
     private long nextIndex;
     private int nextNumber;
+
+    // The cluster to which that position belongs; empty if it is not known.
+    private String clusterId;
 
     private @Nullable ResponseStream<io.holdfast.v1.WatchRequest, WatchResponse> responses;
     private String endpoint = "";
@@ -54,13 +60,15 @@ public final class EventStream implements Watch.Source<LockEvent> {
         this.request = request;
         this.interrupted = interrupted;
         this.nextIndex = request.fromIndex();
+        this.clusterId = router.clusterId();
     }
 
     /**
      * Waits for the next event, without a time limit.
      *
      * @return the event
-     * @throws HoldfastException.TooOld if the next events are no longer available at any node
+     * @throws HoldfastException.TooOld if the next events are no longer available at any node, or the cluster was
+     *     restored. The next call continues after the gap
      * @throws HoldfastException.Unavailable if no node answers at the start; later, the stream keeps trying
      * @throws HoldfastException if the request is invalid
      * @throws InterruptedException if the thread is interrupted; no event is lost
@@ -110,8 +118,11 @@ public final class EventStream implements Watch.Source<LockEvent> {
         while (true) {
             String reason;
             try {
+                requireSameCluster();
                 Optional<WatchResponse> response = connected().next(MAX_SILENCE);
                 if (response.isPresent()) {
+                    requireSameCluster();
+                    requireNoRestore(response.get());
                     take(response.get());
                     return;
                 }
@@ -119,8 +130,10 @@ public final class EventStream implements Watch.Source<LockEvent> {
                 reason = "it sent nothing for " + MAX_SILENCE.toSeconds() + " s";
             } catch (StatusRuntimeException e) {
                 CallFailure failure = CallFailure.of(e);
+                router.learn(failure);
                 if (!failure.isRetryable()) {
-                    throw failure.toException(1);
+                    HoldfastException cause = failure.toException(false);
+                    throw cause instanceof HoldfastException.TooOld gap ? skip(gap) : cause;
                 }
                 reason = failure.message();
             }
@@ -153,6 +166,41 @@ public final class EventStream implements Watch.Source<LockEvent> {
                 ? message.setPrefix(RequestFields.text("prefix", request.target()))
                         .build()
                 : message.setName(RequestFields.text("name", request.target())).build();
+    }
+
+    private void requireSameCluster() {
+        String before = clusterId;
+        clusterId = router.clusterId();
+        if (!before.isEmpty() && !before.equals(clusterId) && nextIndex != 0) {
+            throw skip(restored(router.replacedAtIndex() + 1));
+        }
+    }
+
+    private void requireNoRestore(WatchResponse response) {
+        int count = response.getEventsCount();
+        long first = count > 0 ? response.getEvents(0).getLogIndex() : response.getCompleteTo() + 1;
+        long last = Math.max(
+                response.getCompleteTo(),
+                count > 0 ? response.getEvents(count - 1).getLogIndex() : 0);
+        if (clusterId.isEmpty() && hasBegun && last - nextIndex > RESTORE_GAP) {
+            throw skip(restored(first - nextIndex > RESTORE_GAP ? first : last + 1));
+        }
+    }
+
+    private static HoldfastException.TooOld restored(long firstIndex) {
+        return new HoldfastException.TooOld(
+                firstIndex,
+                "the cluster was restored or replaced, so events before log index " + firstIndex
+                        + " can be missing or undone; read the present state again",
+                true);
+    }
+
+    /** Moves the position behind a gap. */
+    private HoldfastException.TooOld skip(HoldfastException.TooOld gap) {
+        disconnect();
+        nextIndex = gap.firstIndex();
+        nextNumber = 0;
+        return gap;
     }
 
     private void take(WatchResponse response) {

@@ -1,7 +1,10 @@
 package io.holdfast.client;
 
+import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * A lock that was granted to this process. Thread safe.
@@ -10,23 +13,34 @@ import java.time.Duration;
  */
 public final class Grant {
     private final Holder hold;
+    private final LocalHold local;
+    private final List<LocalHold> set;
     private final LocalLease lease;
 
-    // Set once, when the lock is lost or about to be released.
-    private volatile boolean isEnded;
-
-    Grant(Holder hold, LocalLease lease) {
+    /**
+     * Creates a grant.
+     *
+     * @param set all holds that were granted together, including this one
+     * @param lease the lease that came with the response
+     */
+    Grant(Holder hold, LocalHold local, List<LocalHold> set, LocalLease lease) {
         this.hold = hold;
-        this.lease = lease;
+        this.local = local;
+        this.set = set;
+        this.lease = local.leaseOfGrant(lease);
     }
 
-    /** Marks the grant as lost or released. A late response to a renewal does not change that. */
+    /** Ends the grant because it is about to be released. A late response to a renewal does not change that. */
     void end() {
-        isEnded = true;
+        local.release();
     }
 
-    boolean isEnded() {
-        return isEnded;
+    LocalHold local() {
+        return local;
+    }
+
+    List<LocalHold> set() {
+        return set;
     }
 
     LocalLease lease() {
@@ -67,22 +81,29 @@ public final class Grant {
         return lease.ttl();
     }
 
-    /** {@return the deadline, in terms of {@link System#nanoTime()}} */
+    /** {@return the deadline, in terms of {@link System#nanoTime()}. A {@link #notice} can bring it forward} */
     public long deadlineNanos() {
-        return lease.deadlineNanos();
+        return local.deadlineNanos(lease);
     }
 
     /** {@return the time until the deadline; zero after it} */
     public Duration remaining() {
-        return lease.remaining();
+        return local.until(deadlineNanos());
+    }
+
+    /** {@return the notice with the time that is left, if this client has learned that the lock is being revoked} */
+    public Optional<Notice> notice() {
+        return local.notice();
     }
 
     /**
      * Tells whether this process may still rely on the lock. Needs no network.
      *
-     * @return false after the deadline, after {@link HoldfastClient#release(Grant)}, and after its {@link KeepAlive} has reported the loss. Also false if this machine seems to have been suspended since the last renewal, because its monotonic clock may have stood still
+     * @return false after the deadline, after a loss, and from the moment at which this client sends a release, hand-off or
+     *     conversion of the lock or closes its session. If the cluster refuses such a call, true again. Also false
+     * if this machine seems to have been suspended since the last renewal, because its monotonic clock may have stood still
      */
     public boolean isHeld() {
-        return !isEnded && lease.isValid();
+        return local.isHeld(lease);
     }
 }

@@ -73,12 +73,15 @@ public final class HeldLock implements AutoCloseable {
 
     /** {@return the time until the deadline; zero after it. Each renewal extends it} */
     public Duration remaining() {
-        return grants.get(0).remaining();
+        return grants.get(0).local().until(deadlineNanos());
     }
 
-    /** {@return the time until which this process may rely on the lock, in terms of {@link System#nanoTime()}. Each renewal extends it} */
+    /** {@return the time until which this process may rely on the lock, in terms of {@link System#nanoTime()}. Each renewal extends it, and a revocation can bring it forward} */
     public long deadlineNanos() {
-        return grants.get(0).deadlineNanos();
+        return grants.stream()
+                .mapToLong(Grant::deadlineNanos)
+                .reduce((one, two) -> one - two < 0 ? one : two)
+                .orElseThrow();
     }
 
     /**
@@ -110,6 +113,11 @@ public final class HeldLock implements AutoCloseable {
         return keepAlive.lostFuture();
     }
 
+    /** {@return a new future that completes when the lock is being revoked; see {@link KeepAlive#noticeFuture}} */
+    public CompletableFuture<Notice> noticeFuture() {
+        return keepAlive.noticeFuture();
+    }
+
     /**
      * Releases the lock. An interrupt does not stop this, and a second call does nothing.
      *
@@ -123,10 +131,14 @@ public final class HeldLock implements AutoCloseable {
             return;
         }
         keepAlive.close();
-        boolean wasHeld = isHeld();
+        // Closing the client frees no lock. So the work was protected if it has ended before the deadline.
+        boolean isOnlyUnrenewed = keepAlive.isEndedByClient()
+                && !remaining().isZero()
+                && grants.get(0).lease().isValid();
+        boolean wasHeld = isHeld() || isOnlyUnrenewed;
         grants.forEach(Grant::end); // before the request is sent: from then on, another client can get the lock
         boolean isReleased = release(wasHeld);
-        Optional<HoldfastException.LeaseLost> lost = keepAlive.loss();
+        Optional<HoldfastException.LeaseLost> lost = isOnlyUnrenewed ? Optional.empty() : keepAlive.loss();
         if (lost.isEmpty() && !isReleased) {
             lost = Optional.of(
                     wasHeld
@@ -141,7 +153,7 @@ public final class HeldLock implements AutoCloseable {
 
     /** {@return whether the lock was held until now, as far as is known} */
     private boolean release(boolean wasHeld) {
-        if (keepAlive.loss().isPresent() && remaining().isZero()) {
+        if (keepAlive.loss().isPresent() && grants.get(0).lease().remaining().isZero()) {
             return false;
         }
         String name = grants.get(0).name();

@@ -1,10 +1,12 @@
 package io.holdfast.client;
 
 import com.google.errorprone.annotations.CheckReturnValue;
+import io.holdfast.client.internal.acquire.HoldCalls;
 import io.holdfast.client.internal.acquire.LockAcquirer;
 import io.holdfast.client.internal.admin.ClusterSurvey;
 import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
+import io.holdfast.client.internal.lease.HoldRegistry;
 import io.holdfast.client.internal.lease.LeaseStream;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.internal.protocol.ResponseReader;
@@ -21,6 +23,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,16 +58,21 @@ public final class HoldfastClient implements AutoCloseable {
         this.clock = ports.clock();
         this.executor = executor;
         RequestTags tags = new RequestTags(router);
-        this.acquirer = new LockAcquirer(router, tags, clock, drift, observer);
-        this.holds = new Holds(router, tags, clock, drift);
+        HoldRegistry registry = new HoldRegistry(clock, router::clusterId);
+        router.onClusterReplaced(registry::clusterReplaced);
+        HoldCalls calls = new HoldCalls(router, tags, registry);
+        this.acquirer = new LockAcquirer(router, tags, calls, clock, drift, observer);
+        this.holds = new Holds(router, tags, calls, clock, drift);
+
         this.watchdog = new Watchdog(
                 clock,
                 ports.agenda(),
                 ports.listeners(),
                 LeaseStream.forAll(router, clock, ports.agenda(), observer),
-                observer);
+                observer,
+                registry);
         this.sessions = new Sessions(router, clock, drift, watchdog);
-        this.locks = new Locks(this, clock);
+        this.locks = new Locks(this, watchdog);
     }
 
     /**
@@ -174,6 +182,12 @@ public final class HoldfastClient implements AutoCloseable {
 
     /** Acquires a lock, and searches for a leader no longer than given. */
     Acquisition acquire(LockRequest request, Duration search, Consumer<Holder> waiting) throws InterruptedException {
+        return acquisition(send(request, search, waiting));
+    }
+
+    /** Acquires a lock, with a result that can be undone. */
+    LockAcquirer.Result send(LockRequest request, Duration search, Consumer<Holder> waiting)
+            throws InterruptedException {
         LockSetRequest one = new LockSetRequest(
                 List.of(new LockSetRequest.Want(request.name(), request.terms())),
                 request.owner(),
@@ -182,7 +196,10 @@ public final class HoldfastClient implements AutoCloseable {
                 request.label(),
                 request.requestId(),
                 request.allowsDeadlock());
-        LockAcquirer.Result result = acquirer.acquire(one, false, atMostTimeout(search), waiting);
+        return acquirer.acquire(one, false, atMostTimeout(search), waiting);
+    }
+
+    static Acquisition acquisition(LockAcquirer.Result result) {
         return result instanceof LockAcquirer.Result.Granted granted
                 ? new Acquisition.Granted(grants(granted).get(0))
                 : ((LockAcquirer.Result.Refused) result).why();
@@ -218,7 +235,16 @@ public final class HoldfastClient implements AutoCloseable {
     /** Acquires several locks, and searches for a leader no longer than given. */
     LockSetAcquisition acquireAll(LockSetRequest request, Duration search, Consumer<Holder> waiting)
             throws InterruptedException {
-        LockAcquirer.Result result = acquirer.acquire(request, true, atMostTimeout(search), waiting);
+        return setAcquisition(sendAll(request, search, waiting));
+    }
+
+    /** Acquires several locks, with a result that can be undone. */
+    LockAcquirer.Result sendAll(LockSetRequest request, Duration search, Consumer<Holder> waiting)
+            throws InterruptedException {
+        return acquirer.acquire(request, true, atMostTimeout(search), waiting);
+    }
+
+    static LockSetAcquisition setAcquisition(LockAcquirer.Result result) {
         return result instanceof LockAcquirer.Result.Granted granted
                 ? new LockSetAcquisition.Granted(new LockSetGrant(granted.token(), grants(granted)))
                 : new LockSetAcquisition.NotGranted(((LockAcquirer.Result.Refused) result).why());
@@ -229,8 +255,9 @@ public final class HoldfastClient implements AutoCloseable {
     }
 
     private static List<Grant> grants(LockAcquirer.Result.Granted granted) {
-        return granted.holds().stream()
-                .map(hold -> new Grant(hold, granted.lease()))
+        return IntStream.range(0, granted.holds().size())
+                .mapToObj(i ->
+                        new Grant(granted.holds().get(i), granted.local().get(i), granted.local(), granted.lease()))
                 .toList();
     }
 
@@ -313,7 +340,8 @@ public final class HoldfastClient implements AutoCloseable {
     }
 
     /**
-     * Renews a grant of a one-shot owner until the returned object is closed.
+     * Renews a grant of a one-shot owner until the returned object is closed. The other locks of its set are renewed
+     * too, and if one of them is lost, all are.
      *
      * @param grant the grant
      * @param listener is told about renewals and the loss of the lock
@@ -433,10 +461,15 @@ public final class HoldfastClient implements AutoCloseable {
         return new ClusterAdmin(router, clock);
     }
 
-    /** Ends all renewals and connections. Calls that wait for a lock give up; this method waits for them, 2 s at most. Locks that are still held stay so until their leases expire, so close locks before the client. */
+    /**
+     * Ends all renewals and connections. Calls that wait for a lock give up; this method waits for them, 2 s at most.
+     * Locks and sessions that are still being renewed are reported as lost. The cluster keeps them until their leases
+     * expire, so close locks before the client.
+     */
     @Override
     public void close() {
         acquirer.close();
+        watchdog.holds().close();
         watchdog.agenda().close();
         router.close();
     }

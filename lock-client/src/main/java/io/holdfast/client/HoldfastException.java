@@ -256,6 +256,7 @@ public abstract sealed class HoldfastException extends RuntimeException {
     public static final class TooOld extends HoldfastException {
         private static final long serialVersionUID = 1L;
         private final long firstIndex;
+        private final boolean isRestore;
 
         /**
          * Creates it.
@@ -264,8 +265,18 @@ public abstract sealed class HoldfastException extends RuntimeException {
          * @param message the reason in words
          */
         public TooOld(long firstIndex, String message) {
+            this(firstIndex, message, false);
+        }
+
+        TooOld(long firstIndex, String message, boolean isRestore) {
             super(message);
             this.firstIndex = firstIndex;
+            this.isRestore = isRestore;
+        }
+
+        /** {@return whether the cluster was restored or replaced during the watch, so that earlier events may be undone} */
+        public boolean isRestore() {
+            return isRestore;
         }
 
         /** {@return the log index from which a watch can start; all events since then are available} */

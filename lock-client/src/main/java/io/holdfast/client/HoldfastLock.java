@@ -219,6 +219,26 @@ public final class HoldfastLock implements Lock {
         return mine().lock.lostFuture();
     }
 
+    /**
+     * Returns a future that completes when the lock of the current thread is being revoked; see {@link KeepAlive#noticeFuture}.
+     *
+     * @return a new future
+     * @throws IllegalMonitorStateException if the current thread does not hold the lock
+     */
+    public CompletableFuture<Notice> noticeFuture() {
+        return mine().lock.noticeFuture();
+    }
+
+    /**
+     * Returns the grants of the current thread; see {@link HeldLock#grants}.
+     *
+     * @return one for each lock
+     * @throws IllegalMonitorStateException if the current thread does not hold the lock
+     */
+    public List<Grant> grants() {
+        return mine().lock.grants();
+    }
+
     private boolean enter(Duration patience) throws InterruptedException {
         long start = clock.nanoTime();
         boolean isForever = patience.compareTo(LockRequest.FOREVER) >= 0;

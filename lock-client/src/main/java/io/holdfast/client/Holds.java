@@ -1,12 +1,17 @@
 package io.holdfast.client;
 
 import com.google.errorprone.annotations.CheckReturnValue;
+import io.holdfast.client.internal.acquire.HoldCalls;
+import io.holdfast.client.internal.acquire.Uninterruptibly;
 import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
+import io.holdfast.client.internal.lease.HoldRegistry;
+import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
 import io.holdfast.client.internal.protocol.RequestFields;
 import io.holdfast.client.internal.protocol.ResponseReader;
 import io.holdfast.client.spi.ClientClock;
+import io.holdfast.v1.AnswerHeader;
 import io.holdfast.v1.CheckTokenRequest;
 import io.holdfast.v1.CheckTokenResponse;
 import io.holdfast.v1.ConvertRequest;
@@ -22,6 +27,7 @@ import io.holdfast.v1.ReleaseAllRequest;
 import io.holdfast.v1.ReleaseAllResponse;
 import io.holdfast.v1.ReleaseRequest;
 import io.holdfast.v1.ReleaseResponse;
+import io.holdfast.v1.RenewRequest;
 import io.holdfast.v1.RenewResponse;
 import io.holdfast.v1.RevokeRequest;
 import io.holdfast.v1.RevokeResponse;
@@ -34,25 +40,30 @@ import java.util.OptionalLong;
 public final class Holds {
     private final Router router;
     private final RequestTags tags;
+    private final HoldCalls calls;
     private final ClientClock clock;
     private final double drift;
 
-    Holds(Router router, RequestTags tags, ClientClock clock, double drift) {
+    Holds(Router router, RequestTags tags, HoldCalls calls, ClientClock clock, double drift) {
         this.router = router;
         this.tags = tags;
+        this.calls = calls;
         this.clock = clock;
         this.drift = drift;
     }
 
-    private Grant grant(Hold hold, ClientClock.Reading sent) {
+    private Grant grant(HoldRegistry.Obtaining call, Hold hold, AnswerHeader header, ClientClock.Reading sent) {
         LocalLease lease = new LocalLease(clock, drift, sent, Duration.ofMillis(hold.getTtlMs()));
-        return new Grant(ResponseReader.holder(hold), lease);
+        Holder holder = ResponseReader.holder(hold);
+        LocalHold local = call.granted(holder.name(), holder.token(), holder.notice(), lease, header.getClusterId());
+        return new Grant(holder, local, List.of(local), lease);
     }
 
     /**
      * Makes an exclusive hold shared. Clients that wait for a shared lock get it at once.
      *
-     * @param grant the hold. It ends with this call, so close its {@link KeepAlive} first, and start another one for the new grant
+     * @param grant the hold. It ends with this call, unless the cluster refuses. Close its {@link KeepAlive} first, which
+     *     otherwise reports a loss, and start another one for the new grant
      * @return the new grant, or why not
      * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted; the hold may be converted nevertheless
@@ -96,12 +107,36 @@ public final class Holds {
                 .setName(RequestFields.text("name", name))
                 .setToken(token.orElse(0))
                 .setMode(mode instanceof Mode.Shared ? Lock.Mode.SHARED : Lock.Mode.EXCLUSIVE);
-        Router.Answered<ConvertResponse> answered = tags.with(tag -> router.call(
-                LockServiceGrpc.getConvertMethod(), request.setTag(tag).build(), 0, router.timeout()));
-        ConvertResponse response = answered.response();
-        router.learn(response.getHeader());
+        try (HoldRegistry.Obtaining obtaining = calls.obtaining(owner, List.of(name), router.timeout())) {
+            Router.Answered<ConvertResponse> answered =
+                    calls.giving(owner, List.of(name), token, "this client has converted it", (tag, call) -> {
+                        Router.Answered<ConvertResponse> it = router.call(
+                                LockServiceGrpc.getConvertMethod(),
+                                request.setTag(tag).build(),
+                                0,
+                                router.timeout());
+                        router.learn(it.response().getHeader());
+                        switch (it.response().getResultCase()) {
+                            // A hold that already had the mode keeps its token.
+                            case CONVERTED ->
+                                call.endedUpTo(it.response().getConverted().getToken() - 1);
+                            case ENDED ->
+                                call.endedUpTo(it.response().getEnded().getToken());
+                            case NOT_HELD -> call.notHeld();
+                            case NOT_ALONE, PART_OF_SET, OTHER_KIND -> call.noEffect();
+                            case RESULT_NOT_SET -> throw ResponseReader.unknownResult();
+                        }
+                        return it;
+                    });
+            return conversion(obtaining, answered.response(), answered.sent());
+        }
+    }
+
+    private Conversion conversion(HoldRegistry.Obtaining call, ConvertResponse response, ClientClock.Reading sent) {
         return switch (response.getResultCase()) {
-            case CONVERTED -> new Conversion.Converted(grant(response.getConverted(), answered.sent()));
+            case CONVERTED ->
+                new Conversion.Converted(grant(call, response.getConverted(), response.getHeader(), sent));
+
             case NOT_HELD -> new Conversion.NotHeld(ResponseReader.holder(response.getNotHeld()));
             case NOT_ALONE -> new Conversion.NotAlone(response.getNotAlone().getHolders());
             case PART_OF_SET -> new Conversion.PartOfSet();
@@ -131,8 +166,15 @@ public final class Holds {
                 .setName(RequestFields.text("name", name))
                 .setToken(token.orElse(0))
                 .setValue(RequestFields.text("value", value));
-        ProclaimResponse response = tags.with(tag -> router.callLeader(
-                LockServiceGrpc.getProclaimMethod(), request.setTag(tag).build(), ProclaimResponse::getHeader));
+        ProclaimResponse response;
+        try (HoldRegistry.Obtaining call = calls.registry().obtaining(owner, List.of(name))) {
+            response = tags.with(tag -> router.callLeader(
+                    LockServiceGrpc.getProclaimMethod(), request.setTag(tag).build(), ProclaimResponse::getHeader));
+            if (response.hasNotHeld()) {
+                call.notHeld(token);
+            }
+        }
+
         return switch (response.getResultCase()) {
             case PROCLAIMED ->
                 new Proclamation.Proclaimed(response.getProclaimed().getToken());
@@ -143,6 +185,7 @@ public final class Holds {
 
     /**
      * Hands a lock over to another owner, before all waiting clients. No other client can get the lock in between.
+     * Grants of this client for the hold end with this call, unless the cluster refuses.
      *
      * @param name the lock
      * @param owner who holds it
@@ -164,8 +207,21 @@ public final class Holds {
                 .setTo(RequestFields.owner(to))
                 .setTtlMs(to instanceof Owner.Session ? 0 : ttl.toMillis())
                 .setToLabel(RequestFields.text("to_label", label));
-        HandOffResponse response = tags.with(tag -> router.callLeader(
-                LockServiceGrpc.getHandOffMethod(), request.setTag(tag).build(), HandOffResponse::getHeader));
+        HandOffResponse response =
+                calls.giving(owner, List.of(name), token, "this client has handed it off", (tag, call) -> {
+                    HandOffResponse it = router.callLeader(
+                            LockServiceGrpc.getHandOffMethod(),
+                            request.setTag(tag).build(),
+                            HandOffResponse::getHeader);
+                    switch (it.getResultCase()) {
+                        case HANDED_OFF -> call.endedUpTo(it.getHandedOff().getToken());
+                        case NOT_HELD -> call.notHeld();
+                        case NO_SUCH_TARGET, TARGET_BUSY -> call.noEffect();
+                        case RESULT_NOT_SET -> throw ResponseReader.unknownResult();
+                    }
+                    return it;
+                });
+
         return switch (response.getResultCase()) {
             case HANDED_OFF -> new HandOff.Done(response.getHandedOff().getToken());
             case NOT_HELD -> new HandOff.NotHeld(ResponseReader.holder(response.getNotHeld()));
@@ -205,15 +261,110 @@ public final class Holds {
         };
     }
 
+    /**
+     * Releases locks whose owner is not known, by their token. With permissions, the caller must be the principal that
+     * holds them, or an administrator. Grants of this client learn of it only at their next renewal.
+     *
+     * @param names one lock, or up to 128 of a set
+     * @param token the token of the holds
+     * @param permits for one semaphore: how many permits to release; otherwise, and for all permits, 0
+     * @return released, or why not
+     * @throws HoldfastException.Denied if the holds belong to another principal
+     * @throws HoldfastException if no leader answers in time, or the request is invalid
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public ReleaseResult releaseByToken(List<String> names, long token, int permits) throws InterruptedException {
+        if (names.size() != 1 && permits != 0) {
+            throw new HoldfastException.InvalidArgument(
+                    "permits", "permits is " + permits + "; it must be 0 for " + names.size() + " locks");
+        }
+        return tags.with(tag -> names.size() == 1
+                ? sendRelease(releaseRequest(names.get(0), OptionalLong.of(token), permits)
+                        .setTag(tag)
+                        .build())
+                : sendRelease(releaseRequest(names, OptionalLong.of(token))
+                        .setTag(tag)
+                        .build()));
+    }
+
     /** Releases the whole hold, or only some permits if {@code permits} is greater than 0. */
     ReleaseResult release(String name, Owner owner, OptionalLong token, int permits) throws InterruptedException {
-        ReleaseRequest.Builder request = ReleaseRequest.newBuilder()
-                .setOwner(RequestFields.owner(owner))
+        ReleaseRequest.Builder request = releaseRequest(name, token, permits).setOwner(RequestFields.owner(owner));
+        return release(
+                List.of(name),
+                owner,
+                token,
+                tag -> sendRelease(request.setTag(tag).build()));
+    }
+
+    ReleaseResult releaseAll(List<String> names, Owner owner, OptionalLong token) throws InterruptedException {
+        ReleaseAllRequest.Builder request = releaseRequest(names, token).setOwner(RequestFields.owner(owner));
+        // For the registry, no names would stand for a whole session.
+        if (names.isEmpty()) {
+            throw new HoldfastException.InvalidArgument("names", "names has 0 locks; it must have 1 to 128");
+        }
+        return release(
+                List.copyOf(names),
+                owner,
+                token,
+                tag -> sendRelease(request.setTag(tag).build()));
+    }
+
+    /**
+     * Releases one lock or a set. After an interrupt it repeats the same request, because a new one would be told that
+     * the lock is not held.
+     */
+    ReleaseResult releaseUninterruptibly(List<Grant> grants) throws InterruptedException {
+        List<String> names = grants.stream().map(Grant::name).toList();
+        Owner owner = grants.get(0).owner();
+        OptionalLong token = OptionalLong.of(grants.get(0).token());
+        io.holdfast.v1.Owner field = RequestFields.owner(owner);
+        return release(
+                names,
+                owner,
+                token,
+                tag -> Uninterruptibly.run(() -> names.size() == 1
+                        ? sendRelease(releaseRequest(names.get(0), token, 0)
+                                .setOwner(field)
+                                .setTag(tag)
+                                .build())
+                        : sendRelease(releaseRequest(names, token)
+                                .setOwner(field)
+                                .setTag(tag)
+                                .build())));
+    }
+
+    private ReleaseResult release(
+            List<String> names, Owner owner, OptionalLong token, RequestTags.Tagged<ReleaseResult> request)
+            throws InterruptedException {
+        return calls.giving(owner, names, token, "this client has released it", (tag, call) -> {
+            ReleaseResult result = request.run(tag);
+            if (result instanceof ReleaseResult.Released released) {
+                call.endedUpTo(released.token());
+            } else if (result instanceof ReleaseResult.NotHeld) {
+                call.notHeld();
+            }
+            return result;
+        });
+    }
+
+    private static ReleaseRequest.Builder releaseRequest(String name, OptionalLong token, int permits) {
+        return ReleaseRequest.newBuilder()
                 .setName(RequestFields.text("name", name))
                 .setToken(token.orElse(0))
                 .setPermits(permits);
-        ReleaseResponse response = tags.with(tag -> router.callLeader(
-                LockServiceGrpc.getReleaseMethod(), request.setTag(tag).build(), ReleaseResponse::getHeader));
+    }
+
+    private static ReleaseAllRequest.Builder releaseRequest(List<String> names, OptionalLong token) {
+        ReleaseAllRequest.Builder request = ReleaseAllRequest.newBuilder().setToken(token.orElse(0));
+        names.forEach(name -> request.addNames(RequestFields.text("name", name)));
+        return request;
+    }
+
+    private ReleaseResult sendRelease(ReleaseRequest request) throws InterruptedException {
+        ReleaseResponse response =
+                router.callLeader(LockServiceGrpc.getReleaseMethod(), request, ReleaseResponse::getHeader);
+
         return switch (response.getResultCase()) {
             case RELEASED -> new ReleaseResult.Released(response.getReleased().getToken());
             case NOT_HELD -> new ReleaseResult.NotHeld(ResponseReader.holder(response.getNotHeld()));
@@ -230,13 +381,9 @@ public final class Holds {
         };
     }
 
-    ReleaseResult releaseAll(List<String> names, Owner owner, OptionalLong token) throws InterruptedException {
-        ReleaseAllRequest.Builder request = ReleaseAllRequest.newBuilder()
-                .setOwner(RequestFields.owner(owner))
-                .setToken(token.orElse(0));
-        names.forEach(name -> request.addNames(RequestFields.text("name", name)));
-        ReleaseAllResponse response = tags.with(tag -> router.callLeader(
-                LockServiceGrpc.getReleaseAllMethod(), request.setTag(tag).build(), ReleaseAllResponse::getHeader));
+    private ReleaseResult sendRelease(ReleaseAllRequest request) throws InterruptedException {
+        ReleaseAllResponse response =
+                router.callLeader(LockServiceGrpc.getReleaseAllMethod(), request, ReleaseAllResponse::getHeader);
         return switch (response.getResultCase()) {
             case RELEASED -> new ReleaseResult.Released(response.getReleased().getToken());
             case NOT_HELD -> new ReleaseResult.NotHeld(ResponseReader.holder(response.getNotHeld()));
@@ -245,17 +392,20 @@ public final class Holds {
     }
 
     Renewal renew(String name, String ownerId, OptionalLong token, Optional<Duration> ttl) throws InterruptedException {
-        Router.Answered<RenewResponse> answered = router.call(
-                LockServiceGrpc.getRenewMethod(),
-                RequestFields.renewal(
-                        name, ownerId, token, ttl.map(Duration::toMillis).orElse(0L)),
-                0,
-                router.timeout());
-        RenewResponse response = answered.response();
-        router.learn(response.getHeader());
-        return response.hasRenewed()
-                ? new Renewal.Renewed(grant(response.getRenewed(), answered.sent()))
-                : new Renewal.NotHeld(ResponseReader.holder(response.getNotHeld()));
+        RenewRequest request = RequestFields.renewal(
+                name, ownerId, token, ttl.map(Duration::toMillis).orElse(0L));
+        try (HoldRegistry.Obtaining call =
+                calls.obtaining(new Owner.OneShot(ownerId), List.of(name), router.timeout())) {
+            Router.Answered<RenewResponse> answered =
+                    router.call(LockServiceGrpc.getRenewMethod(), request, 0, router.timeout());
+            RenewResponse response = answered.response();
+            router.learn(response.getHeader());
+            if (response.hasRenewed()) {
+                return new Renewal.Renewed(grant(call, response.getRenewed(), response.getHeader(), answered.sent()));
+            }
+            call.notHeld(token);
+            return new Renewal.NotHeld(ResponseReader.holder(response.getNotHeld()));
+        }
     }
 
     TokenCheck check(String name, long token) throws InterruptedException {

@@ -1,22 +1,21 @@
 package io.holdfast.client;
 
-import io.holdfast.client.internal.lease.LeaseRenewal;
+import io.holdfast.client.internal.lease.HoldEnd;
+import io.holdfast.client.internal.lease.HoldKeeper;
 import io.holdfast.client.internal.lease.ListenerNotifier;
-import io.holdfast.client.internal.lease.RenewalSender;
+import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.Watchdog;
-import io.holdfast.client.internal.protocol.RequestFields;
 import io.holdfast.client.spi.ClientClock;
-import io.holdfast.v1.RenewRequest;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews one lock after a third of its TTL, and retries if a renewal fails. Reports the loss at the deadline of the grant, whatever the network does. Thread safe.
+ * Renews one lock or a set of locks after a third of its TTL, and retries if a renewal fails. Reports the loss at the deadline of the grant, whatever the network does. Thread safe.
  *
  * <p>All locks of a client are renewed on one thread, over one stream. After {@link #close}, no renewal is sent and no thread is interrupted.
  */
@@ -32,20 +31,22 @@ public final class KeepAlive implements AutoCloseable {
     private final LeaseListener listener;
     private final ClientObserver observer;
     private final ListenerNotifier notifier;
-    private final LeaseRenewal renewal;
+    private final HoldKeeper keeper;
     private final long startNanos;
     private final CompletableFuture<HoldfastException.LeaseLost> lostFuture = new CompletableFuture<>();
+    private final CompletableFuture<Notice> noticeFuture = new CompletableFuture<>();
+    private final AtomicBoolean hasNotice = new AtomicBoolean();
 
     // When the application last reported progress. Written by any thread.
     private volatile long progressNanos;
 
-    // Both are written under the monitor of "ending", and only one of them ends the renewal.
+    // Guards the two fields below.
     private final Object ending = new Object();
-    private volatile boolean isClosed;
-    private volatile HoldfastException.@Nullable LeaseLost loss;
+    private boolean isClosed;
+    private HoldfastException.@Nullable LeaseLost loss;
 
-    private KeepAlive(Watchdog watchdog, Grant grant, RenewalTerms terms, LeaseListener listener) {
-        if (!(grant.owner() instanceof Owner.OneShot owner)) {
+    private KeepAlive(Watchdog watchdog, Grant grant, boolean needsAll, RenewalTerms terms, LeaseListener listener) {
+        if (!(grant.owner() instanceof Owner.OneShot)) {
             throw new IllegalArgumentException(
                     "the owner is a session, which is renewed as one: use HoldfastClient.sessions");
         }
@@ -58,20 +59,23 @@ public final class KeepAlive implements AutoCloseable {
         this.notifier = new ListenerNotifier(grant.name(), watchdog.listeners());
         this.startNanos = clock.nanoTime();
         this.progressNanos = startNanos;
-        RenewRequest request = RequestFields.renewal(
-                grant.name(),
-                owner.id(),
-                OptionalLong.of(grant.token()),
-                grant.ttl().toMillis());
-        this.renewal =
-                new LeaseRenewal(watchdog, new RenewalSender.Subject.Hold(request), grant.lease(), new Callback());
+        this.keeper = new HoldKeeper(watchdog, grant.local(), grant.set(), needsAll, grant.lease(), new KeeperEvents());
     }
 
+    /** Renews a grant, and the other locks of its set until the application gives them up. */
     static KeepAlive start(Watchdog watchdog, Grant grant, RenewalTerms terms, LeaseListener listener) {
-        KeepAlive keepAlive = new KeepAlive(watchdog, grant, terms, listener);
-        watchdog.observer().held(grant.name());
-        keepAlive.renewal.start();
-        return keepAlive;
+        return new KeepAlive(watchdog, grant, false, terms, listener).started();
+    }
+
+    /** Renews a grant and the other locks of its set as one lock. */
+    static KeepAlive startAsOne(Watchdog watchdog, Grant grant, RenewalTerms terms, LeaseListener listener) {
+        return new KeepAlive(watchdog, grant, true, terms, listener).started();
+    }
+
+    private KeepAlive started() {
+        observer.held(grant.name());
+        keeper.start();
+        return this;
     }
 
     /**
@@ -92,21 +96,43 @@ public final class KeepAlive implements AutoCloseable {
         return lostFuture.copy();
     }
 
+    /**
+     * Returns a future that completes when this client learns that the lock is being revoked.
+     *
+     * @return a new future, which never fails. It does not complete if the lock ends without a grace period
+     */
+    public CompletableFuture<Notice> noticeFuture() {
+        return noticeFuture.copy();
+    }
+
     /** {@return how the lock was lost; empty if it is not lost} */
     public Optional<HoldfastException.LeaseLost> loss() {
-        return Optional.ofNullable(loss);
+        return keeper.end().filter(it -> it.kind() != HoldEnd.Kind.RELEASED).map(this::lossOf);
+    }
+
+    private HoldfastException.LeaseLost lossOf(HoldEnd end) {
+        synchronized (ending) {
+            if (loss == null) {
+                loss = new HoldfastException.LeaseLost(grant.name(), grant.token(), end.reason(), keeper.describe(end));
+            }
+            return loss;
+        }
+    }
+
+    /** {@return whether the lock is lost only because the client was closed} */
+    boolean isEndedByClient() {
+        return keeper.end()
+                .filter(it -> it.kind() == HoldEnd.Kind.CLIENT_CLOSED)
+                .isPresent();
     }
 
     /** Stops the renewal. The lock stays held until it is released or its lease expires. */
     @Override
     public void close() {
-        boolean isFirst;
         synchronized (ending) {
-            isFirst = !isClosed && loss == null;
             isClosed = true;
         }
-        if (isFirst) {
-            renewal.stop();
+        if (keeper.stop()) {
             reportEnd();
         }
     }
@@ -115,26 +141,18 @@ public final class KeepAlive implements AutoCloseable {
         observer.heldNoMore(grant.name(), Duration.ofNanos(clock.nanoTime() - startNanos));
     }
 
-    /** Receives what happens to the lease, on the thread of the watchdog. */
-    private final class Callback implements LeaseRenewal.Callback {
-        private boolean hasNotice;
-
-        @Override
-        public boolean isEnded() {
-            // The application may have released the grant without closing this object.
-            return isClosed || loss != null || grant.isEnded();
-        }
-
+    /** Passes what happens to the lock on to the application. */
+    private final class KeeperEvents implements HoldKeeper.Events {
         @Override
         public long nanosToLimit(long now) {
             long toMaxHold = nanosLeft(terms.maxHold(), startNanos, now);
             long toProgress = nanosLeft(terms.progressWithin(), progressNanos, now);
             if (toMaxHold <= 0) {
-                lost(Loss.MAX_HOLD, "it was held for longer than its terms permit");
+                keeper.lose(Loss.MAX_HOLD, "it was held for longer than its terms permit");
             } else if (toProgress <= 0) {
-                lost(Loss.NO_PROGRESS, "the application reported no progress in time");
+                keeper.lose(Loss.NO_PROGRESS, "the application reported no progress in time");
             } else if (terms.holder().isPresent() && !terms.holder().get().isAlive()) {
-                lost(Loss.HOLDER_DIED, "the thread that held it has ended");
+                keeper.lose(Loss.HOLDER_DIED, "the thread that held it has ended");
             }
             return Math.min(toMaxHold, toProgress);
         }
@@ -144,13 +162,17 @@ public final class KeepAlive implements AutoCloseable {
         }
 
         @Override
-        public void renewed(Optional<Notice> notice) {
+        public void renewed() {
             if (listener != NO_LISTENER) {
                 notifier.submit(() -> listener.renewed(grant));
             }
-            if (notice.isPresent() && !hasNotice) {
-                hasNotice = true;
-                notifier.submit(() -> listener.revoking(grant, notice.get()));
+        }
+
+        @Override
+        public void revoking(LocalHold hold, Notice notice) {
+            if (hasNotice.compareAndSet(false, true)) {
+                notifier.submit(() -> listener.revoking(grant, notice));
+                notifier.submit(() -> noticeFuture.complete(notice));
             }
         }
 
@@ -161,24 +183,21 @@ public final class KeepAlive implements AutoCloseable {
         }
 
         @Override
-        public void lost(Loss reason, String why) {
-            HoldfastException.LeaseLost lost =
-                    new HoldfastException.LeaseLost(grant.name(), grant.token(), reason, why);
+        public void ended(HoldEnd end) {
+            reportEnd();
+            if (end.kind() == HoldEnd.Kind.RELEASED) {
+                return;
+            }
+            HoldfastException.LeaseLost lost = lossOf(end);
             synchronized (ending) {
-                if (isClosed || loss != null) {
-                    return;
-                }
-                loss = lost;
-                grant.end();
-                if (terms.interruptsHolder()) {
-                    // Under the monitor, so that a thread is never interrupted after it has closed this object.
+                // Under the monitor, so that a thread is never interrupted after it has closed this object.
+                if (terms.interruptsHolder() && !isClosed) {
                     terms.holder().ifPresent(Thread::interrupt);
                 }
             }
-            reportEnd();
-            observer.lost(grant.name(), reason);
+            observer.lost(grant.name(), end.reason());
             LOG.warn("{}", lost.getMessage());
-            notifier.submit(() -> listener.lost(grant, why));
+            notifier.submit(() -> listener.lost(grant, keeper.describe(end)));
             notifier.submit(() -> lostFuture.complete(lost));
         }
     }

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Returns the leaders of an election, starting with the present one. Reports each change, as long as a node still has the event; otherwise continues with the present leader. For one thread at a time. */
+/** Returns the leaders of an election, starting with the present one. Reports each change, as long as a node still has the event; otherwise, and after a restore, continues with the present leader. For one thread at a time. */
 public final class LeaderStream implements Watch.Source<Optional<Leader>> {
     private final Router router;
     private final ClientClock clock;
@@ -19,6 +19,7 @@ public final class LeaderStream implements Watch.Source<Optional<Leader>> {
     private final Consumer<String> interrupted;
     private @Nullable EventStream events;
     private Optional<Leader> leader = Optional.empty();
+    private boolean hasMissedEvents;
 
     LeaderStream(Router router, ClientClock clock, String name, Consumer<String> interrupted) {
         this.router = router;
@@ -38,15 +39,22 @@ public final class LeaderStream implements Watch.Source<Optional<Leader>> {
     public Optional<Leader> next() throws InterruptedException {
         while (true) {
             EventStream present = events;
-            if (present == null) {
-                return present();
-            }
             try {
+                if (present == null) {
+                    return present();
+                }
                 if (apply(present.next())) {
                     return leader;
                 }
             } catch (HoldfastException.TooOld e) {
                 close();
+                hasMissedEvents = true;
+            } catch (HoldfastException.Unavailable e) {
+                // A restored cluster can need longer for its first election than a call waits.
+                if (!hasMissedEvents) {
+                    throw e;
+                }
+                interrupted.accept(String.valueOf(e.getMessage()));
             }
         }
     }
@@ -63,7 +71,8 @@ public final class LeaderStream implements Watch.Source<Optional<Leader>> {
 
     /** Reads the present leader. Later changes come as events. */
     private Optional<Leader> present() throws InterruptedException {
-        GetLockResponse response = router.call(LockServiceGrpc.getGetLockMethod(), StaleReads.lockRequest(name, false));
+        GetLockResponse response = router.callLeader(
+                LockServiceGrpc.getGetLockMethod(), StaleReads.lockRequest(name, false), GetLockResponse::getHeader);
         long index = response.getHeader().getAppliedIndex();
         leader = response.getLock().getHoldersList().stream()
                 .max(Comparator.comparingLong(Hold::getToken))

@@ -1,11 +1,11 @@
 package io.holdfast.client;
 
 import com.google.errorprone.annotations.CheckReturnValue;
+import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.spi.ClientClock;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -24,11 +24,13 @@ public final class Locks {
 
     private final HoldfastClient client;
     private final ClientClock clock;
+    private final Watchdog watchdog;
     private final HoldfastLock.ThreadHolds holds = new HoldfastLock.ThreadHolds();
 
-    Locks(HoldfastClient client, ClientClock clock) {
+    Locks(HoldfastClient client, Watchdog watchdog) {
         this.client = client;
-        this.clock = clock;
+        this.clock = watchdog.clock();
+        this.watchdog = watchdog;
     }
 
     /**
@@ -234,7 +236,7 @@ public final class Locks {
     }
 
     /**
-     * Takes several locks, all or none, and renews them as long as the terms permit.
+     * Takes several locks, all or none, and renews them as long as the terms permit. If one of them is lost, all are.
      *
      * @param request the locks, how long to wait for them, and the settings; its owner must be a one-shot owner
      * @param terms until when to renew the locks
@@ -262,16 +264,10 @@ public final class Locks {
     }
 
     private HeldLock renewed(List<Grant> grants, RenewalTerms terms, LeaseListener listener, boolean throwsIfLost) {
-        Grant first = grants.get(0);
         return new HeldLock(
                 grants,
-                client.keepAlive(first, terms, listener),
-                () -> grants.size() == 1
-                        ? client.release(first)
-                        : client.releaseAll(
-                                grants.stream().map(Grant::name).toList(),
-                                first.owner(),
-                                OptionalLong.of(first.token())),
+                KeepAlive.startAsOne(watchdog, grants.get(0), terms, listener),
+                () -> client.holds().releaseUninterruptibly(grants),
                 throwsIfLost);
     }
 

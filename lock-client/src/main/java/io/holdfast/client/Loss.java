@@ -2,9 +2,9 @@ package io.holdfast.client;
 
 /** Why a lock was lost. */
 public enum Loss {
-    /** The lock could not be renewed before its deadline, because no node answered in time. */
+    /** The lock could not be renewed before its deadline, because no node answered in time or the client was closed. */
     NOT_RENEWED,
-    /** The hold has ended in the cluster: it expired, or was revoked, handed over or released. */
+    /** The hold has ended in the cluster: it expired, was revoked, handed over, converted or released, or the cluster was restored. */
     NOT_HELD,
     /** The cluster refuses to renew the lock. */
     REFUSED,

@@ -1,59 +1,42 @@
 package io.holdfast.client;
 
-import io.holdfast.client.internal.lease.LeaseRenewal;
+import io.holdfast.client.internal.lease.HoldEnd;
+import io.holdfast.client.internal.lease.HoldKeeper;
 import io.holdfast.client.internal.lease.ListenerNotifier;
+import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
-import io.holdfast.client.internal.lease.RenewalSender;
 import io.holdfast.client.internal.lease.Watchdog;
-import io.holdfast.client.internal.protocol.RequestFields;
 import java.time.Duration;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Renews a session until this object is closed. Thread safe.
  *
- * <p>All locks of the session have its lease. So ask {@link #isAlive} here, not {@link Grant#isHeld}, which only knows the request that obtained the lock.
+ * <p>Each renewal also checks the locks that this client has acquired with the session. <b>If one of them is lost, for
+ * example because it was revoked, the session is lost with all its locks</b>, and the renewal stops. A lock that this
+ * client releases, converts or hands off does not affect the session.
+ *
  */
 public final class SessionKeepAlive implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SessionKeepAlive.class);
 
     private final String id;
-    private final LocalLease lease;
-    private final LeaseRenewal renewal;
+    private final HoldKeeper keeper;
 
-    // Set once, when the session is lost or this object is closed.
-    private volatile boolean isEnded;
-
-    private SessionKeepAlive(Watchdog watchdog, String id, LocalLease lease, SessionListener listener) {
+    private SessionKeepAlive(
+            Watchdog watchdog, String id, LocalHold session, LocalLease lease, SessionListener listener) {
         this.id = id;
-        this.lease = lease;
         ListenerNotifier notifier = new ListenerNotifier("session " + id, watchdog.listeners());
-        RenewalSender.Subject session = new RenewalSender.Subject.Session(RequestFields.id("session", id));
-        this.renewal = new LeaseRenewal(watchdog, session, lease, new LeaseRenewal.Callback() {
-            @Override
-            public boolean isEnded() {
-                return isEnded;
-            }
-
-            @Override
-            public void atRisk(Duration remaining, String why) {
-                LOG.debug("Cannot renew session {}, {} ms are left: {}", id, remaining.toMillis(), why);
-                notifier.submit(() -> listener.atRisk(id, remaining));
-            }
-
-            @Override
-            public void lost(Loss reason, String why) {
-                isEnded = true;
-                LOG.warn("Session {} is lost: {}", id, why);
-                notifier.submit(() -> listener.lost(id, why));
-            }
-        });
+        this.keeper =
+                new HoldKeeper(watchdog, session, List.of(session), false, lease, new KeeperEvents(listener, notifier));
     }
 
-    static SessionKeepAlive start(Watchdog watchdog, String id, LocalLease lease, SessionListener listener) {
-        SessionKeepAlive keepAlive = new SessionKeepAlive(watchdog, id, lease, listener);
-        keepAlive.renewal.start();
+    static SessionKeepAlive start(
+            Watchdog watchdog, String id, LocalHold session, LocalLease lease, SessionListener listener) {
+        SessionKeepAlive keepAlive = new SessionKeepAlive(watchdog, id, session, lease, listener);
+        keepAlive.keeper.start();
         return keepAlive;
     }
 
@@ -65,26 +48,55 @@ public final class SessionKeepAlive implements AutoCloseable {
     /**
      * Tells whether this process may still rely on the session and its locks. Needs no network.
      *
-     * @return false after the deadline, and if this machine seems to have been suspended since the last renewal
+     * @return false after the deadline, after a loss, from the moment at which this client closes the session, and if
+     * this machine seems to have been suspended since the last renewal
      */
     public boolean isAlive() {
-        return !isEnded && lease.isValid();
+        return keeper.isValid();
     }
 
-    /** {@return the time until which this process may rely on the session, in terms of {@link System#nanoTime()}. Each renewal extends it} */
+    /** {@return the time until which this process may rely on the session, in terms of {@link System#nanoTime()}. Each renewal extends it, and the revocation of a lock can bring it forward} */
     public long deadlineNanos() {
-        return lease.deadlineNanos();
+        return keeper.deadlineNanos();
     }
 
     /** {@return the time until the deadline; zero after it} */
     public Duration remaining() {
-        return lease.remaining();
+        return keeper.remaining();
     }
 
     /** Stops the renewal. The session stays open until it is closed or its lease expires. */
     @Override
     public void close() {
-        isEnded = true;
-        renewal.stop();
+        boolean unused = keeper.stop();
+    }
+
+    /** Passes what happens to the session on to the application. */
+    private final class KeeperEvents implements HoldKeeper.Events {
+        private final SessionListener listener;
+        private final ListenerNotifier notifier;
+
+        KeeperEvents(SessionListener listener, ListenerNotifier notifier) {
+            this.listener = listener;
+            this.notifier = notifier;
+        }
+
+        @Override
+        public void atRisk(Duration remaining, String why) {
+            LOG.debug("Cannot renew session {}, {} ms are left: {}", id, remaining.toMillis(), why);
+            notifier.submit(() -> listener.atRisk(id, remaining));
+        }
+
+        @Override
+        public void revoking(LocalHold hold, Notice notice) {
+            notifier.submit(() -> listener.revoking(id, hold.name(), notice));
+        }
+
+        @Override
+        public void ended(HoldEnd end) {
+            String why = keeper.describe(end);
+            LOG.warn("Session {} is lost: {}", id, why);
+            notifier.submit(() -> listener.lost(id, why));
+        }
     }
 }

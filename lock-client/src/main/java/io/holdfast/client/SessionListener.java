@@ -13,6 +13,16 @@ public interface SessionListener {
     default void atRisk(String session, Duration remaining) {}
 
     /**
+     * Called once for each lock of the session that is being revoked. Stop its work and release it: if its grace period
+     * ends first, the whole session is lost.
+     *
+     * @param session the session, 32 hexadecimal digits
+     * @param name the lock
+     * @param notice why, and how much time is left
+     */
+    default void revoking(String session, String name, Notice notice) {}
+
+    /**
      * Called once when the session and its locks are lost, at the deadline at the latest.
      *
      * @param session the session, 32 hexadecimal digits

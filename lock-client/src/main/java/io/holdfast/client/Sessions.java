@@ -1,13 +1,19 @@
 package io.holdfast.client;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.client.internal.acquire.HoldCalls;
+import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
+import io.holdfast.client.internal.lease.HoldRegistry;
+import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
+import io.holdfast.client.internal.lease.SessionRenewal;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.internal.protocol.ProcessLabel;
 import io.holdfast.client.internal.protocol.RequestFields;
 import io.holdfast.client.internal.protocol.ResponseReader;
 import io.holdfast.client.spi.ClientClock;
+import io.holdfast.v1.AnswerHeader;
 import io.holdfast.v1.CloseSessionRequest;
 import io.holdfast.v1.CloseSessionResponse;
 import io.holdfast.v1.GetSessionRequest;
@@ -16,13 +22,12 @@ import io.holdfast.v1.ListSessionsRequest;
 import io.holdfast.v1.ListSessionsResponse;
 import io.holdfast.v1.OpenSessionRequest;
 import io.holdfast.v1.OpenSessionResponse;
-import io.holdfast.v1.RenewSessionsRequest;
-import io.holdfast.v1.RenewSessionsResponse;
 import io.holdfast.v1.SessionServiceGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Opens, shows and closes sessions. A session is one lease for all its locks and places in queues. Thread safe; calls block.
@@ -65,21 +70,24 @@ public final class Sessions {
      * @throws InterruptedException if the thread is interrupted
      */
     public SessionInfo open(Duration ttl, String label, String metadata, String namespace) throws InterruptedException {
-        OpenSessionRequest request = OpenSessionRequest.newBuilder()
-                .setSessionId(RequestFields.randomId())
+        OpenSessionRequest.Builder request = OpenSessionRequest.newBuilder()
                 .setTtlMs(ttl.toMillis())
                 .setOwnerLabel(ProcessLabel.or(label))
-                .setIssuedAt(router.leaseTime(router.timeout()))
                 .setMetadata(RequestFields.text("metadata", metadata))
-                .setNamespace(RequestFields.text("namespace", namespace))
-                .build();
-        return ResponseReader.session(
-                router.callLeader(SessionServiceGrpc.getOpenSessionMethod(), request, OpenSessionResponse::getHeader)
-                        .getSession());
+                .setNamespace(RequestFields.text("namespace", namespace));
+        // The id of a session is as random as that of a request, and has the same purpose.
+        OpenSessionResponse response = new RequestTags(router)
+                .with(tag -> router.callLeader(
+                        SessionServiceGrpc.getOpenSessionMethod(),
+                        request.setSessionId(tag.getId())
+                                .setIssuedAt(tag.getIssuedAt())
+                                .build(),
+                        OpenSessionResponse::getHeader));
+        return ResponseReader.session(response.getSession());
     }
 
     /**
-     * Renews a session once.
+     * Renews a session once, and with it the grants that this client has obtained for it.
      *
      * @param id the session, 32 hexadecimal digits
      * @return whether it exists; otherwise its locks are lost
@@ -87,17 +95,8 @@ public final class Sessions {
      * @throws InterruptedException if the thread is interrupted
      */
     public boolean renew(String id) throws InterruptedException {
-        return renewal(id).response().getGoneCount() == 0;
-    }
-
-    private Router.Answered<RenewSessionsResponse> renewal(String id) throws InterruptedException {
-        RenewSessionsRequest request = RenewSessionsRequest.newBuilder()
-                .addSessionIds(RequestFields.id("session", id))
-                .build();
-        Router.Answered<RenewSessionsResponse> answered =
-                router.call(SessionServiceGrpc.getRenewSessionsMethod(), request, 0, router.timeout());
-        router.learn(answered.response().getHeader());
-        return answered;
+        return SessionRenewal.run(router, watchdog.holds(), new Owner.Session(id))
+                .isPresent();
     }
 
     /**
@@ -111,12 +110,20 @@ public final class Sessions {
      * @throws InterruptedException if the thread is interrupted
      */
     public SessionKeepAlive keepAlive(SessionInfo session, SessionListener listener) throws InterruptedException {
-        Router.Answered<RenewSessionsResponse> answered = renewal(session.id());
-        if (answered.response().getGoneCount() > 0) {
-            throw new HoldfastException.NoSuchSession("the session does not exist or has expired");
+        Owner.Session owner = new Owner.Session(session.id());
+        try (HoldRegistry.Obtaining call = watchdog.holds().obtaining(owner, List.of(LocalHold.SESSION))) {
+            Router.Answered<AnswerHeader> answered = SessionRenewal.run(router, watchdog.holds(), owner)
+                    .orElseThrow(
+                            () -> new HoldfastException.NoSuchSession("the session does not exist or has expired"));
+            LocalLease lease = new LocalLease(clock, drift, answered.sent(), session.ttl());
+            LocalHold local = call.granted(
+                    LocalHold.SESSION,
+                    0,
+                    Optional.empty(),
+                    lease,
+                    answered.response().getClusterId());
+            return SessionKeepAlive.start(watchdog, session.id(), local, lease, listener);
         }
-        LocalLease lease = new LocalLease(clock, drift, answered.sent(), session.ttl());
-        return SessionKeepAlive.start(watchdog, session.id(), lease, listener);
     }
 
     /**
@@ -165,7 +172,7 @@ public final class Sessions {
     }
 
     /**
-     * Closes a session. Its locks are released, and it leaves all queues.
+     * Closes a session. Its locks are released, and it leaves all queues. A {@link SessionKeepAlive} that is still open reports the loss.
      *
      * @param id the session, 32 hexadecimal digits
      * @throws HoldfastException.NoSuchSession if the session does not exist
@@ -176,7 +183,18 @@ public final class Sessions {
         CloseSessionRequest request = CloseSessionRequest.newBuilder()
                 .setSessionId(RequestFields.id("session", id))
                 .build();
-        var unused =
-                router.callLeader(SessionServiceGrpc.getCloseSessionMethod(), request, CloseSessionResponse::getHeader);
+        HoldRegistry.Giving call = watchdog.holds()
+                .giving(
+                        new Owner.Session(id),
+                        List.of(),
+                        OptionalLong.empty(),
+                        null,
+                        "this client has closed the session");
+        var unused = HoldCalls.send(call, () -> {
+            CloseSessionResponse response = router.callLeader(
+                    SessionServiceGrpc.getCloseSessionMethod(), request, CloseSessionResponse::getHeader);
+            call.endedUpTo(Long.MAX_VALUE);
+            return response;
+        });
     }
 }

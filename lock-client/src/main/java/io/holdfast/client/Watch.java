@@ -1,5 +1,6 @@
 package io.holdfast.client;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +49,16 @@ public final class Watch implements AutoCloseable {
             if (!isClosed) {
                 call(() -> onFailure.accept(e));
             }
+        }
+    }
+
+    /** {@return the answer of a listener; false if it fails} */
+    static boolean ask(BooleanSupplier listener) {
+        try {
+            return listener.getAsBoolean();
+        } catch (RuntimeException e) {
+            LOG.error("The listener of a watch failed; the watch ends", e);
+            return false;
         }
     }
 

@@ -17,6 +17,17 @@ public interface WatchListener {
     default void interrupted(String reason) {}
 
     /**
+     * Called when events are missing, because no node has them any more or the cluster was restored. Read the state
+     * again if you have derived it from the events.
+     *
+     * @param gap the reason, and the log index at which the watch can continue
+     * @return true to continue after the gap. By default false: then the watch ends, and {@link #ended} is called
+     */
+    default boolean continuesAfter(HoldfastException.TooOld gap) {
+        return false;
+    }
+
+    /**
      * Called when the watch has ended by itself.
      *
      * @param failure the reason: {@link HoldfastException.TooOld} if events are no longer available, {@link HoldfastException.Unavailable} if no node answered at the start

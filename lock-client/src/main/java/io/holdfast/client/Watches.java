@@ -22,8 +22,27 @@ public final class Watches {
      * @return the watch, to be closed. It starts at once; if it cannot, it calls {@link WatchListener#ended}
      */
     public Watch watch(WatchRequest request, WatchListener listener) {
-        return Watch.start(
-                request.target(), events(request, listener::interrupted), listener::happened, listener::ended);
+        EventStream events = events(request, listener::interrupted);
+        Watch.Source<LockEvent> source = new Watch.Source<>() {
+            @Override
+            public LockEvent next() throws InterruptedException {
+                while (true) {
+                    try {
+                        return events.next();
+                    } catch (HoldfastException.TooOld gap) {
+                        if (!Watch.ask(() -> listener.continuesAfter(gap))) {
+                            throw gap;
+                        }
+                    }
+                }
+            }
+
+            @Override
+            public void close() {
+                events.close();
+            }
+        };
+        return Watch.start(request.target(), source, listener::happened, listener::ended);
     }
 
     /**

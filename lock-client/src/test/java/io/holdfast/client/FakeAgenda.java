@@ -1,5 +1,6 @@
 package io.holdfast.client;
 
+import io.holdfast.client.internal.lease.HoldRegistry;
 import io.holdfast.client.internal.lease.RenewalSender;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.spi.Agenda;
@@ -44,7 +45,7 @@ public final class FakeAgenda implements Agenda {
 
     /** Creates a watchdog with this agenda and its clock. */
     Watchdog watchdog(Executor listeners, RenewalSender renewals) {
-        return new Watchdog(clock, this, listeners, renewals, ClientObserver.NONE);
+        return new Watchdog(clock, this, listeners, renewals, ClientObserver.NONE, new HoldRegistry(clock, () -> ""));
     }
 
     /** How many steps are planned. */

@@ -11,6 +11,8 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.client.internal.lease.HoldRegistry;
+import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
 import io.holdfast.client.internal.protocol.ResponseReader;
 import io.holdfast.client.spi.Agenda;
@@ -53,6 +55,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** A cluster of one node in this process. It answers as the test defines, and records all requests. */
@@ -129,9 +132,16 @@ public final class FakeCluster extends LockServiceGrpc.LockServiceImplBase imple
 
     /** Creates a grant that was requested just now. */
     public static Grant grant(ClientClock clock, String name, long token, Duration ttl) {
-        return new Grant(
-                ResponseReader.holder(hold(name, owner("me"), token, ttl.toMillis())),
-                new LocalLease(clock, 0.01, clock.read(), ttl));
+        LocalLease lease = new LocalLease(clock, 0.01, clock.read(), ttl);
+        try (HoldRegistry.Obtaining call = new HoldRegistry(clock, () -> "")
+                .obtaining(new io.holdfast.client.Owner.OneShot("me"), List.of(name))) {
+            LocalHold local = call.granted(name, token, Optional.empty(), lease, "");
+            return new Grant(
+                    ResponseReader.holder(hold(name, owner("me"), token, ttl.toMillis())),
+                    local,
+                    List.of(local),
+                    lease);
+        }
     }
 
     @Override

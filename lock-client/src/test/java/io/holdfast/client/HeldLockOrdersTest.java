@@ -141,7 +141,7 @@ class HeldLockOrdersTest {
                 case RENEWED ->
                     answer(due -> {
                         due.lease().extend(clock.read());
-                        due.result().renewed(Optional.empty());
+                        due.result().renewed();
                     });
                 case REFUSED -> answer(due -> due.result().refused(Loss.NOT_HELD, "gone"));
                 case FAILED -> answer(due -> due.result().failed("no answer"));

@@ -8,7 +8,6 @@ import io.holdfast.client.spi.ClientClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class KeepAliveTest {
@@ -196,7 +195,8 @@ class KeepAliveTest {
         List<Notice> told = new ArrayList<>();
         Watchdog revoking = watchdog(due -> {
             due.lease().extend(clock.read());
-            due.result().renewed(Optional.of(notice));
+            due.result().revoking(notice, clock.read());
+            due.result().renewed();
         });
         KeepAlive keepAlive = KeepAlive.start(revoking, grant, RenewalTerms.PLAIN, new LeaseListener() {
             @Override
@@ -297,7 +297,7 @@ class KeepAliveTest {
 
     private void renew(RenewalSender.Due due) {
         due.lease().extend(clock.read());
-        due.result().renewed(Optional.empty());
+        due.result().renewed();
     }
 
     private KeepAlive keep(RenewalSender renewing) {

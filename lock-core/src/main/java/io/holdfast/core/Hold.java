@@ -10,6 +10,7 @@ import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.core.view.HoldOrigin;
 import io.holdfast.core.view.HoldView;
 import java.util.List;
 import java.util.Optional;
@@ -164,6 +165,13 @@ final class Hold implements SnapshotRecord, Holders {
 
     private List<RequestIdentity> setRequests() {
         return set == null ? List.of() : set.requests;
+    }
+
+    HoldOrigin origin() {
+        return new HoldOrigin(
+                lease.owner(),
+                lease.principal(),
+                requests.size() + setRequests().size());
     }
 
     HoldView view(long clockNanos) {

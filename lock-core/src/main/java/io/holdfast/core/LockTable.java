@@ -22,6 +22,7 @@ import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.model.SessionId;
+import io.holdfast.core.view.HoldOrigin;
 import io.holdfast.core.view.LimitView;
 import io.holdfast.core.view.LockView;
 import io.holdfast.core.view.SessionLocksView;
@@ -282,6 +283,19 @@ public final class LockTable {
         return hold != null && !hold.isExpired(state.clockNanos())
                 ? new TokenStatus.Current(hold.view(state.clockNanos()))
                 : new TokenStatus.Stale(newest.token());
+    }
+
+    /**
+     * Returns who has requested a hold.
+     *
+     * @param name the lock
+     * @param token the token of the hold
+     * @return empty if no hold of the lock has this token
+     */
+    public Optional<HoldOrigin> origin(LockName name, FencingToken token) {
+        return Optional.ofNullable(state.lock(name))
+                .map(lock -> lock.holders.of(token))
+                .map(Hold::origin);
     }
 
     /**

@@ -1,26 +1,17 @@
 package io.holdfast.testing;
 
-import io.grpc.ManagedChannel;
-import io.grpc.Server;
-import io.grpc.inprocess.InProcessChannelBuilder;
-import io.grpc.inprocess.InProcessServerBuilder;
 import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.spi.ClientPorts;
-import io.holdfast.server.grpc.InMemoryDoor;
-import io.holdfast.server.grpc.convert.WatchEncoder;
+import io.holdfast.core.LockTable;
+import io.holdfast.core.model.Limits;
 import io.holdfast.server.grpc.principal.NodeKeyspaces;
-import io.holdfast.server.proposer.MemoryStore;
-import io.holdfast.server.watch.WatchConfig;
-import io.holdfast.server.watch.WatchHub;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
@@ -43,33 +34,21 @@ import java.util.function.UnaryOperator;
  * <p>It runs the same code as a real node, without disk and network. Each client is in a simulated process of its own. The thread of the test, which has started this, never blocks: if a call has to wait, virtual time passes until the result is there. Other threads wait until the test lets time pass.
  */
 public final class InMemoryHoldfast implements AutoCloseable {
-    private static final String ENDPOINT = "memory:1";
+    /** A restore skips log indexes, as that of a real cluster does. */
+    private static final long RESTORE_GAP = 1L << 34;
 
     private final Thread test = Thread.currentThread();
     private final PendingRequests pendingRequests = new PendingRequests();
     private final VirtualClock clock = new VirtualClock(pendingRequests);
     private final Map<HoldfastClient, VirtualProcess> processes = new LinkedHashMap<>();
-    private final WatchHub watchers;
-    private final Server server;
-    private final ManagedChannel channel;
+    private final int watchBuffer;
+    private volatile MemoryNode node;
+
     private Optional<HoldfastClient> first = Optional.empty();
 
-    private InMemoryHoldfast() throws IOException {
-        watchers = new WatchHub(new WatchConfig(1_000, 1_000, 65_536), new WatchEncoder(), System::nanoTime);
-        watchers.outOfTouch(Optional.empty());
-        watchers.start();
-        MemoryStore store = new MemoryStore(
-                clock::nanoTime,
-                (delay, action) -> clock.after(delay.toNanos(), action),
-                watchers::onApplied,
-                NodeKeyspaces.ALL);
-        String name = UUID.randomUUID().toString();
-        server = InProcessServerBuilder.forName(name)
-                .directExecutor()
-                .addServices(InMemoryDoor.services(ENDPOINT, store, watchers))
-                .build()
-                .start();
-        channel = InProcessChannelBuilder.forName(name).directExecutor().build();
+    private InMemoryHoldfast(int watchBuffer) {
+        this.watchBuffer = watchBuffer;
+        this.node = new MemoryNode(clock, new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL), watchBuffer);
     }
 
     /**
@@ -78,11 +57,12 @@ public final class InMemoryHoldfast implements AutoCloseable {
      * @return the cluster, which the caller closes
      */
     public static InMemoryHoldfast start() {
-        try {
-            return new InMemoryHoldfast();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e); // cannot happen without a network
-        }
+        return startWithBuffer(65_536);
+    }
+
+    /** Starts an empty cluster that keeps this many events for watches. A small number makes the start faster. */
+    static InMemoryHoldfast startWithBuffer(int events) {
+        return new InMemoryHoldfast(events);
     }
 
     /**
@@ -121,9 +101,9 @@ public final class InMemoryHoldfast implements AutoCloseable {
      * @return a new client; it is closed together with the cluster
      */
     public HoldfastClient newClient(UnaryOperator<ClientBuilder> settings) {
-        VirtualProcess process = new VirtualProcess(clock, pendingRequests, test, channel);
+        VirtualProcess process = new VirtualProcess(clock, pendingRequests, test, () -> node.channel());
         HoldfastClient client = settings.apply(HoldfastClient.builder())
-                .endpoints(List.of(ENDPOINT))
+                .endpoints(List.of(MemoryNode.ENDPOINT))
                 .ports(new ClientPorts(process, process, process, Runnable::run))
                 .build();
         processes.put(client, process);
@@ -166,6 +146,32 @@ public final class InMemoryHoldfast implements AutoCloseable {
         of(client).cutOff(false);
     }
 
+    /**
+     * Makes a backup of the cluster.
+     *
+     * @return the present state, for {@link #restore}
+     */
+    public InMemoryBackup backup() {
+        return node.read(InMemoryBackup::new);
+    }
+
+    /**
+     * Replaces the cluster by one that is restored from a backup. Later changes are lost, and all new tokens are greater
+     * than the old ones. The clients keep running, and notice the restore at their next call or renewal.
+     *
+     * @param backup the state to continue with
+     */
+    public void restore(InMemoryBackup backup) {
+        MemoryNode before = node;
+        node = new MemoryNode(clock, backup.at(before.read(LockTable::appliedIndex) + RESTORE_GAP), watchBuffer);
+        before.close();
+    }
+
+    /** Reads the state of the cluster without a call. */
+    <T> T read(Function<LockTable, T> query) {
+        return node.read(query);
+    }
+
     VirtualProcess of(HoldfastClient client) {
         VirtualProcess process = processes.get(client);
         if (process == null) {
@@ -179,9 +185,7 @@ public final class InMemoryHoldfast implements AutoCloseable {
     public void close() {
         processes.values().forEach(VirtualProcess::thaw);
         processes.keySet().forEach(HoldfastClient::close);
-        channel.shutdownNow();
-        server.shutdownNow();
-        watchers.close();
+        node.close();
     }
 
     /**

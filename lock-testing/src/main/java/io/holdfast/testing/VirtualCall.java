@@ -8,6 +8,7 @@ import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.holdfast.client.spi.Endpoints;
 import io.holdfast.v1.AcquireAllResponse;
 import io.holdfast.v1.AcquireResponse;
 import java.time.Duration;
@@ -38,6 +39,8 @@ final class VirtualCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
 
     private final AtomicBoolean isOver = new AtomicBoolean();
     private volatile boolean isCancelled;
+    private volatile boolean isResponseLost;
+    private volatile Runnable endNow = () -> {};
     private volatile Runnable cancelDeadline = () -> {};
 
     VirtualCall(VirtualProcess process, CallOptions options, Channel next, MethodDescriptor<Q, R> method) {
@@ -54,7 +57,11 @@ final class VirtualCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
         if (isOfApplication()) {
             process.pendingRequests().begin(caller);
         }
+        if (!process.clusterId().isEmpty()) {
+            headers.put(Endpoints.CLUSTER_ID, process.clusterId());
+        }
         Answers answers = new Answers(listener);
+        endNow = () -> answers.end(Status.CANCELLED, new Metadata());
         if (deadline != null) {
             long left = deadline.timeRemaining(TimeUnit.NANOSECONDS);
             cancelDeadline = process.clock().after(left, () -> answers.end(Status.DEADLINE_EXCEEDED, new Metadata()));
@@ -114,7 +121,7 @@ final class VirtualCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
         if (waiter != null && process.isTest(caller)) {
             // The response may need time to pass, and only this thread can move the clock.
             long end = process.nanoTime() + ENDLESS_NANOS;
-            while (!isOver.get()) {
+            while (!isOver.get() && !caller.isInterrupted()) {
                 if (!process.clock().next(end)) {
                     throw new IllegalStateException("the test waits for a response that cannot come");
                 }
@@ -126,6 +133,7 @@ final class VirtualCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
     public void cancel(@Nullable String message, @Nullable Throwable cause) {
         isCancelled = true;
         super.cancel(message, cause);
+        endNow.run(); // the cluster may have ended the call already, with a response that is lost or still on its way
     }
 
     /** Delivers the response to the thread that waits for it, if there is one. */
@@ -153,7 +161,10 @@ final class VirtualCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
 
         @Override
         public void onMessage(R message) {
-            back.carry(() -> arrived(message));
+            isResponseLost = isResponseLost || process.isResponseLost();
+            if (!isResponseLost) {
+                back.carry(() -> arrived(message));
+            }
         }
 
         private void arrived(R message) {
@@ -178,7 +189,7 @@ final class VirtualCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
                 return;
             }
             back.carry(() -> {
-                if (!process.isCutOff()) {
+                if (!process.isCutOff() && !isResponseLost) {
                     end(status, trailers);
                 }
             });

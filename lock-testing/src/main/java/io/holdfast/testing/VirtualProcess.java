@@ -12,10 +12,15 @@ import io.holdfast.client.spi.Endpoints;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
 
 /**
  * A simulated process with one client: its clocks, its timer and its network. It can be frozen or disconnected. Thread safe.
@@ -26,7 +31,8 @@ final class VirtualProcess implements ClientClock, Agenda, Endpoints, ClientInte
     private final VirtualClock clock;
     private final PendingRequests pendingRequests;
     private final Thread test;
-    private final Channel channel;
+    private final Supplier<Channel> store;
+    private volatile String clusterId = "";
 
     // Guards the fields below, up to isClosed and behindNanos.
     private final ReentrantLock lock = new ReentrantLock();
@@ -40,18 +46,39 @@ final class VirtualProcess implements ClientClock, Agenda, Endpoints, ClientInte
     // Faults of the clock and the network. Set before the process is used.
     private double rate = 1;
     private LongSupplier latencyNanos = () -> 0;
+    private BooleanSupplier isResponseLost = () -> false;
+    private LongUnaryOperator jitter = nanos -> ThreadLocalRandom.current().nextLong(nanos);
 
-    VirtualProcess(VirtualClock clock, PendingRequests pendingRequests, Thread test, Channel store) {
+    VirtualProcess(VirtualClock clock, PendingRequests pendingRequests, Thread test, Supplier<Channel> store) {
         this.clock = clock;
         this.pendingRequests = pendingRequests;
         this.test = test;
-        this.channel = ClientInterceptors.intercept(store, this);
+        this.store = store;
     }
 
     /** Makes the monotonic clock run at another rate, and the network slow. */
     void spoil(double clockRate, LongSupplier latency) {
         rate = clockRate;
         latencyNanos = latency;
+    }
+
+    /** Makes the random parts of pauses the same in each run. For a client that only the thread of the test uses. */
+    void seed(long seed) {
+        jitter = new SplittableRandom(seed)::nextLong;
+    }
+
+    @Override
+    public long jitter(long nanos) {
+        return jitter.applyAsLong(nanos);
+    }
+
+    /** Makes the network lose the responses for which the given function returns true. */
+    void loseResponses(BooleanSupplier isLost) {
+        isResponseLost = isLost;
+    }
+
+    boolean isResponseLost() {
+        return isResponseLost.getAsBoolean();
     }
 
     long latencyNanos() {
@@ -202,7 +229,16 @@ final class VirtualProcess implements ClientClock, Agenda, Endpoints, ClientInte
 
     @Override
     public Channel to(String endpoint) {
-        return channel;
+        return ClientInterceptors.intercept(store.get(), this);
+    }
+
+    @Override
+    public void useCluster(String id) {
+        clusterId = id;
+    }
+
+    String clusterId() {
+        return clusterId;
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.holdfast.client.spi;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import java.time.Duration;
@@ -10,6 +11,9 @@ import java.util.concurrent.TimeUnit;
 
 /** The connections of a client to nodes. Thread safe. */
 public interface Endpoints extends AutoCloseable {
+    /** The header with the id of the cluster that a call is for. */
+    Metadata.Key<String> CLUSTER_ID = Metadata.Key.of("holdfast-cluster-id", Metadata.ASCII_STRING_MARSHALLER);
+
     /**
      * Returns the connection to a node. It is opened when it is first used.
      *
@@ -37,6 +41,14 @@ public interface Endpoints extends AutoCloseable {
                 CallOptions.DEFAULT.withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS),
                 request);
     }
+
+    /**
+     * Sets the cluster that all later calls are for. They send its id as the header {@link #CLUSTER_ID}, so that the
+     * nodes of other clusters refuse them.
+     *
+     * @param clusterId the id of the cluster, not empty
+     */
+    default void useCluster(String clusterId) {}
 
     /**
      * Reports that a node did not answer a request in time. If nothing else has arrived from it since then, its connection may be dead, and the next call should use a new one.

@@ -1,5 +1,6 @@
 package io.holdfast.server.grpc;
 
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.holdfast.core.LockTable;
 import io.holdfast.server.grpc.convert.CommandMapper;
@@ -39,7 +40,7 @@ final class ApiServices {
             Runnable onTooLarge) {
         CommandMapper commands =
                 new CommandMapper(() -> store.readStale(LockTable::clockNanos).value());
-        ResponseMapper responses = new ResponseMapper(identity.nodeId());
+        ResponseMapper responses = new ResponseMapper(identity.nodeId(), cluster::clusterId);
         sessions = new SessionEndpoint(store, router, commands, responses, config);
         backups = new BackupSender(identity.nodeId(), operations, BACKUP_TIMEOUT);
         redis = new RedisEndpoint(store, router);
@@ -49,9 +50,10 @@ final class ApiServices {
                         new InspectEndpoint(store, router, responses, config),
                         new ClusterEndpoint(
                                 identity, cluster, store, router, peers, operations, backups, commands, responses),
-                        new WatchEndpoint(watchers),
+                        new WatchEndpoint(watchers, cluster::restoredIndex),
                         new AccessEndpoint(store, router, responses))
-                .map(service -> StrictRequests.parse(service.bindService(), config.maxRequestBytes(), onTooLarge));
+                .map(service -> StrictRequests.parse(service.bindService(), config.maxRequestBytes(), onTooLarge))
+                .map(service -> ServerInterceptors.intercept(service, new ClusterIdCheck(identity, cluster)));
         definitions = Stream.concat(
                         ofClients,
                         Stream.of(StrictRequests.parse(redis.bindService(), MAX_FORWARDED_BYTES, onTooLarge)))

@@ -34,12 +34,15 @@ public final class InMemoryDoor {
      * Creates the services of a cluster with one node.
      *
      * @param endpoint the address that the node reports as its own, host:port
+     * @param clusterId the id of the cluster
+     * @param restoredIndex the log index of the restored state; 0 for a new cluster
      * @param store executes the requests
      * @param watchers sends events to watchers
      * @return the services, for any kind of gRPC server
      */
-    public static List<ServerServiceDefinition> services(String endpoint, ReplicatedStore store, WatchHub watchers) {
-        Cluster cluster = new SingleNode(new Cluster.Member(NODE, endpoint, endpoint));
+    public static List<ServerServiceDefinition> services(
+            String endpoint, String clusterId, long restoredIndex, ReplicatedStore store, WatchHub watchers) {
+        Cluster cluster = new SingleNode(new Cluster.Member(NODE, endpoint, endpoint), clusterId, restoredIndex);
         // Neither the forwarder nor the timer starts a thread, because this node always leads.
         PeerForwarder peers = new PeerForwarder(
                 NODE, cluster, GRPC.forwardTimeout(), new DefaultEventLoopGroup(1), DoorSecurity.NONE);
@@ -60,7 +63,7 @@ public final class InMemoryDoor {
     }
 
     /** A cluster of one node, which leads. */
-    private record SingleNode(Member member) implements Cluster {
+    private record SingleNode(Member member, String clusterId, long restoredIndex) implements Cluster {
         @Override
         public boolean isLeading() {
             return true;

@@ -9,6 +9,7 @@ import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LockView;
 import io.holdfast.core.view.TokenStatus;
 import io.holdfast.server.grpc.convert.CommandMapper;
@@ -54,6 +55,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -143,23 +146,94 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
 
     @Override
     public void giveUp(GiveUpRequest request, StreamObserver<GiveUpResponse> out) {
-        router.submit(LockServiceGrpc.getGiveUpMethod(), request, out, commands::giveUp, responses::gaveUp);
+        giveUp(
+                LockServiceGrpc.getGiveUpMethod(),
+                request,
+                out,
+                commands::giveUp,
+                (answer, isShared) -> responses.gaveUp(answer).toBuilder()
+                        .setIsShared(isShared)
+                        .build());
     }
 
     @Override
     public void giveUpAll(GiveUpAllRequest request, StreamObserver<GiveUpAllResponse> out) {
-        router.submit(LockServiceGrpc.getGiveUpAllMethod(), request, out, commands::giveUpAll, responses::gaveUpAll);
+        giveUp(
+                LockServiceGrpc.getGiveUpAllMethod(),
+                request,
+                out,
+                commands::giveUpAll,
+                (answer, isShared) -> responses.gaveUpAll(answer).toBuilder()
+                        .setIsShared(isShared)
+                        .build());
+    }
+
+    private <Q, A> void giveUp(
+            MethodDescriptor<Q, A> method,
+            Q request,
+            StreamObserver<A> out,
+            Function<Q, Command> toCommand,
+            BiFunction<Answer<Outcome>, Boolean, A> toResponse) {
+        router.route(method, request, out, () -> {
+            Command command = toCommand.apply(request);
+            return Operation.write(() -> store.submit(command)
+                    .thenCompose(answer -> isShared(answer.value()).thenApply(it -> toResponse.apply(answer, it))));
+        });
+    }
+
+    /** {@return whether the outcome is a grant that another request of the same session has too} */
+    private CompletionStage<Boolean> isShared(Outcome outcome) {
+        List<HoldView> holds = switch (outcome) {
+            case Outcome.Granted it -> List.of(it.hold());
+            case Outcome.GrantedAll it -> it.holds();
+            default -> List.of();
+        };
+        if (holds.isEmpty() || holds.getFirst().owner() instanceof LeaseOwner.OneShot) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return router.readHere(() -> store.readStale(table -> holds.stream()
+                        .flatMap(hold -> table.origin(hold.name(), hold.token()).stream())
+                        .anyMatch(origin -> origin.requests() > 1))
+                .value());
     }
 
     @Override
     public void release(ReleaseRequest request, StreamObserver<ReleaseResponse> out) {
-        router.submit(LockServiceGrpc.getReleaseMethod(), request, out, commands::release, responses::released);
+        if (request.hasOwner() || request.getToken() == 0) {
+            router.submit(LockServiceGrpc.getReleaseMethod(), request, out, commands::release, responses::released);
+            return;
+        }
+        router.route(
+                LockServiceGrpc.getReleaseMethod(),
+                request,
+                out,
+                () -> ReleaseByToken.operation(
+                        store,
+                        List.of(request.getName()),
+                        request.getToken(),
+                        owner -> commands.release(
+                                request.toBuilder().setOwner(owner).build()),
+                        responses::released));
     }
 
     @Override
     public void releaseAll(ReleaseAllRequest request, StreamObserver<ReleaseAllResponse> out) {
-        router.submit(
-                LockServiceGrpc.getReleaseAllMethod(), request, out, commands::releaseAll, responses::releasedAll);
+        if (request.hasOwner() || request.getToken() == 0) {
+            router.submit(
+                    LockServiceGrpc.getReleaseAllMethod(), request, out, commands::releaseAll, responses::releasedAll);
+            return;
+        }
+        router.route(
+                LockServiceGrpc.getReleaseAllMethod(),
+                request,
+                out,
+                () -> ReleaseByToken.operation(
+                        store,
+                        request.getNamesList(),
+                        request.getToken(),
+                        owner -> commands.releaseAll(
+                                request.toBuilder().setOwner(owner).build()),
+                        responses::releasedAll));
     }
 
     @Override

@@ -5,10 +5,14 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.FencingToken;
+import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.SessionId;
+import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.SessionLocksView;
 import io.holdfast.core.view.SessionView;
+import io.holdfast.core.view.TokenStatus;
 import io.holdfast.server.grpc.convert.ApiException;
 import io.holdfast.server.grpc.convert.CommandMapper;
 import io.holdfast.server.grpc.convert.RequestValidator;
@@ -39,6 +43,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
@@ -111,9 +116,45 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
                         .toList();
                 return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                         .thenApply(done -> responses.leasesRenewed(
-                                answers.stream().map(CompletableFuture::join).toList()));
+                                answers.stream().map(CompletableFuture::join).toList()))
+                        .thenCompose(renewed -> withSessionHolds(request, renewed));
             });
         });
+    }
+
+    /**
+     * Adds which holds of the sessions have ended or have a notice. They are read after the entry with the renewals was
+     * applied, so they cost no space in the log and no time in apply, however many holds a session has.
+     */
+    private CompletionStage<RenewLeasesResponse> withSessionHolds(
+            RenewLeasesRequest request, RenewLeasesResponse renewed) {
+        if (request.getSessionHoldsCount() == 0) {
+            return CompletableFuture.completedFuture(renewed);
+        }
+        return router.readHere(() -> renewed.toBuilder()
+                .setSessionHolds(
+                        store.readStale(table -> sessionHolds(request, table)).value())
+                .build());
+    }
+
+    private static RenewLeasesResponse.SessionHolds sessionHolds(RenewLeasesRequest request, LockTable table) {
+        RenewLeasesResponse.SessionHolds.Builder found = RenewLeasesResponse.SessionHolds.newBuilder();
+        for (int i = 0; i < request.getSessionHoldsCount(); i++) {
+            RenewLeasesRequest.SessionHold hold = request.getSessionHolds(i);
+            LeaseOwner owner =
+                    new LeaseOwner.OfSession(CommandMapper.session(request.getSessionIds(hold.getSession())));
+            TokenStatus status = table.checkToken(new LockName(hold.getName()), new FencingToken(hold.getToken()));
+            // A session learns nothing about the holds of others, for which its principal may have no permission.
+            if (!(status instanceof TokenStatus.Current(HoldView current)
+                    && current.owner().equals(owner))) {
+                found.addGone(i);
+            } else if (current.notice().isPresent()) {
+                found.addRevoking(RenewLeasesResponse.Revoking.newBuilder()
+                        .setHold(i)
+                        .setNotice(ViewMapper.notice(current.notice().get())));
+            }
+        }
+        return found.build();
     }
 
     @Override

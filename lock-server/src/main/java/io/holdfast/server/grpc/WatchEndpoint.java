@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements the gRPC service for watches. Each node serves them from its own state. */
@@ -49,11 +50,13 @@ final class WatchEndpoint implements BindableService {
     private static final String METHOD = WatchServiceGrpc.getWatchMethod().getFullMethodName();
 
     private final WatchHub hub;
+    private final LongSupplier restoredIndex;
 
     // The number of watchers on each connection.
     private final Map<Object, Integer> connections = new ConcurrentHashMap<>();
 
-    WatchEndpoint(WatchHub hub) {
+    WatchEndpoint(WatchHub hub, LongSupplier restoredIndex) {
+        this.restoredIndex = restoredIndex;
         this.hub = hub;
     }
 
@@ -82,6 +85,7 @@ final class WatchEndpoint implements BindableService {
     private void watch(Object connection, WatchRequest request, ServerCallStreamObserver<byte[]> out) {
         try {
             check(request);
+            requireAfterRestore(request.getFromIndex());
             int limit = hub.config().maxPerConnection();
             if (connections.merge(connection, 1, Integer::sum) > limit) {
                 leave(connection);
@@ -90,6 +94,18 @@ final class WatchEndpoint implements BindableService {
             new Stream(connection, out).open(request);
         } catch (RuntimeException e) {
             out.onError(StatusMapper.of(e, METHOD));
+        }
+    }
+
+    /** The events between a backup and its restore are lost, so a watch cannot continue across a restore. */
+    private void requireAfterRestore(long fromIndex) {
+        long restored = restoredIndex.getAsLong();
+        if (fromIndex != 0 && fromIndex <= restored) {
+            throw ApiException.because(
+                    ErrorReason.TOO_OLD,
+                    "the cluster was restored from a backup; its events are complete only from log index "
+                            + (restored + 1),
+                    Map.of("first_index", Long.toString(restored + 1)));
         }
     }
 

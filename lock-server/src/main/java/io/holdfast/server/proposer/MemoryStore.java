@@ -4,14 +4,11 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
-import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
 import java.time.Duration;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -49,16 +46,15 @@ public final class MemoryStore implements ReplicatedStore {
     private boolean hasMore;
 
     /**
-     * Creates an empty store that accepts commands.
+     * Creates a store that accepts commands.
      *
      * @param nanoTime the monotonic clock, in ns; the wall clock of the store starts now and advances with it
      * @param timer runs later actions
      * @param watchers receives the effects of each entry; must not block
-     * @param keyspaces the keyspaces beside the lock table
+     * @param table the first state, which belongs to this store from now on
      */
-    public MemoryStore(
-            LongSupplier nanoTime, RequestTimer timer, Consumer<Applied> watchers, List<KeyspaceType> keyspaces) {
-        this.table = new LockTable(Limits.DEFAULT, keyspaces);
+    public MemoryStore(LongSupplier nanoTime, RequestTimer timer, Consumer<Applied> watchers, LockTable table) {
+        this.table = table;
         this.timer = timer;
         this.watchers = watchers;
         long startMillis = System.currentTimeMillis();

@@ -2,6 +2,7 @@ package io.holdfast.jepsen.sim.client;
 
 import io.holdfast.client.ClientObserver;
 import io.holdfast.client.Loss;
+import io.holdfast.client.internal.lease.HoldRegistry;
 import io.holdfast.client.internal.lease.LeaseRenewal;
 import io.holdfast.client.internal.lease.LocalLease;
 import io.holdfast.client.internal.lease.RenewalSender;
@@ -13,7 +14,6 @@ import io.holdfast.jepsen.history.Answer;
 import io.holdfast.jepsen.history.RecordedMode;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** A lease with the locks that it covers. The client library decides when it is renewed, and how long the client relies on it. */
 final class SimulatedLease implements RenewalSender.Subject, LeaseRenewal.Callback {
@@ -43,8 +43,14 @@ final class SimulatedLease implements RenewalSender.Subject, LeaseRenewal.Callba
         this.renewal = renewal;
         this.lost = lost;
         this.holds.addAll(holds);
-        Watchdog watchdog = new Watchdog(client.host, client.host, Runnable::run, this::renew, ClientObserver.NONE);
-        new LeaseRenewal(watchdog, this, lease, this).start();
+        Watchdog watchdog = new Watchdog(
+                client.host,
+                client.host,
+                Runnable::run,
+                this::renew,
+                ClientObserver.NONE,
+                new HoldRegistry(client.host, () -> ""));
+        new LeaseRenewal(watchdog, this, lease, this).checkSoon();
     }
 
     /** {@return whether the client may rely on it} */
@@ -90,7 +96,7 @@ final class SimulatedLease implements RenewalSender.Subject, LeaseRenewal.Callba
                                 : renewed.get(i).token();
                         client.recordGrant(calls.get(i), token, lease);
                     }
-                    due.result().renewed(Optional.empty());
+                    due.result().renewed();
                 }
                 case SimulatedRouter.End.Answered<Outcome> it -> {
                     calls.forEach(call -> client.recorder.ended(call, Answer.NO, "NOT_HELD"));

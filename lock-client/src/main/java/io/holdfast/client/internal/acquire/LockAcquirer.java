@@ -10,6 +10,8 @@ import io.holdfast.client.LockSetRequest;
 import io.holdfast.client.Owner;
 import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
+import io.holdfast.client.internal.lease.HoldRegistry;
+import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
 import io.holdfast.client.internal.protocol.ProcessLabel;
 import io.holdfast.client.internal.protocol.RequestFields;
@@ -19,6 +21,7 @@ import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireAllResponse;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.AcquireResponse;
+import io.holdfast.v1.AnswerHeader;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GiveUpAllRequest;
 import io.holdfast.v1.GiveUpAllResponse;
@@ -41,7 +44,7 @@ import java.util.function.Consumer;
 /**
  * Acquires one lock, or several locks as a set. Thread safe.
  *
- * <p>A waiting client keeps its place in the queue by repeating its request. Each repetition renews the lease of the place, and the deadline of a grant counts from the request that brought it. If the caller is interrupted or the time is over, the client gives up its place, and releases the lock if it was granted meanwhile.
+ * <p>A waiting client keeps its place in the queue by repeating its request. Each repetition renews the lease of the place, and the deadline of a grant counts from the request that brought it. If the caller is interrupted or the time is over, the client gives up its place, and releases the lock if it was granted meanwhile to this request alone.
  */
 public final class LockAcquirer {
     /** A node answers after this time at the latest, so that the client notices a frozen node. */
@@ -55,12 +58,20 @@ public final class LockAcquirer {
 
     private final Router router;
     private final RequestTags tags;
+    private final HoldCalls calls;
     private final ClientClock clock;
     private final double drift;
     private final ClientObserver observer;
     private final AtomicInteger running = new AtomicInteger();
 
-    public LockAcquirer(Router router, RequestTags tags, ClientClock clock, double drift, ClientObserver observer) {
+    public LockAcquirer(
+            Router router,
+            RequestTags tags,
+            HoldCalls calls,
+            ClientClock clock,
+            double drift,
+            ClientObserver observer) {
+        this.calls = calls;
         this.router = router;
         this.tags = tags;
         this.clock = clock;
@@ -74,9 +85,12 @@ public final class LockAcquirer {
          * The locks are held.
          *
          * @param holds one for each lock, at least one
+         * @param local what the client knows about each of them, in the same order
          * @param lease the one lease of all of them
+         * @param undo takes the grant back if the application will not receive it
          */
-        record Granted(long token, List<Holder> holds, LocalLease lease) implements Result {}
+        record Granted(long token, List<Holder> holds, List<LocalHold> local, LocalLease lease, Runnable undo)
+                implements Result {}
 
         /** Nothing is held, and the client does not wait in a queue. */
         record Refused(Acquisition.NotGranted why) implements Result {}
@@ -139,6 +153,7 @@ public final class LockAcquirer {
 
     /** One request with all its repetitions. For one thread. */
     private final class Attempt {
+        private final Owner owner;
         private final AcquireAllRequest request;
         private final boolean isSet;
         private final Duration patience;
@@ -146,9 +161,13 @@ public final class LockAcquirer {
 
         // Whether the client has a place in the queue: then the lock can be granted without another request.
         private boolean isQueued;
+
+        // Whether a lock of the set had already ended when its grant was received.
+        private boolean isIncomplete;
         private Optional<Holder> lastHolder = Optional.empty();
 
         Attempt(LockSetRequest wanted, boolean isSet, RequestTag tag, Duration search) {
+            this.owner = wanted.owner();
             this.isSet = isSet;
             this.patience = wanted.patience();
             this.search = search;
@@ -185,10 +204,18 @@ public final class LockAcquirer {
         Result run(Consumer<Holder> onWaiting) throws InterruptedException {
             ClientClock.Reading start = clock.read();
             try {
-                return repeat(start, onWaiting);
+                Result result;
+                try (HoldRegistry.Obtaining call = calls.obtaining(owner, names(), search)) {
+                    result = repeat(call, start, onWaiting);
+                }
+                if (isIncomplete) {
+                    abandon();
+                }
+                return result;
             } catch (InterruptedException e) {
-                abandon(start);
+                abandon();
                 throw e;
+
             } catch (HoldfastException.Unavailable e) {
                 // No node would receive that the client gives up. The lock can still be granted until the lease
                 // expires.
@@ -197,20 +224,21 @@ public final class LockAcquirer {
                         : e;
             } catch (HoldfastException e) {
                 if (e.mayHaveTakenEffect()) {
-                    abandon(start);
+                    abandon();
                 }
                 throw e;
             }
         }
 
-        private Result repeat(ClientClock.Reading start, Consumer<Holder> onWaiting) throws InterruptedException {
+        private Result repeat(HoldRegistry.Obtaining call, ClientClock.Reading start, Consumer<Holder> onWaiting)
+                throws InterruptedException {
             while (true) {
                 Router.Answered<AcquireAllResponse> answered = send(blockMillis(request.getTtlMs(), leftNanos(start)));
                 AcquireAllResponse response = answered.response();
                 router.learn(response.getHeader());
                 switch (response.getResultCase()) {
                     case GRANTED -> {
-                        return granted(response.getGranted(), answered.sent());
+                        return granted(call, response.getGranted(), response.getHeader(), answered.sent());
                     }
                     case NOT_GRANTED -> {
                         return new Result.Refused(ResponseReader.notGranted(response.getNotGranted()));
@@ -231,20 +259,31 @@ public final class LockAcquirer {
                 }
                 if (leftNanos(start) <= 0) {
                     // If the lock was granted meanwhile, this process holds it since the last answered request.
-                    return giveUp(answered.sent(), search)
-                            .<Result>map(it -> it)
-                            .orElseGet(() -> new Result.Refused(
-                                    new Acquisition.NotGranted(Acquisition.Reason.TIMED_OUT, holder)));
+                    GiveUpAllResponse late = giveUp(search);
+                    return late.hasGranted()
+                            ? granted(call, late.getGranted(), late.getHeader(), answered.sent())
+                            : new Result.Refused(new Acquisition.NotGranted(Acquisition.Reason.TIMED_OUT, holder));
                 }
             }
         }
 
-        private Result.Granted granted(GrantedAll all, ClientClock.Reading sent) {
-            Duration ttl = Duration.ofMillis(all.getHolds(0).getTtlMs());
-            return new Result.Granted(
-                    all.getToken(),
-                    all.getHoldsList().stream().map(ResponseReader::holder).toList(),
-                    new LocalLease(clock, drift, sent, ttl));
+        private Result granted(
+                HoldRegistry.Obtaining call, GrantedAll all, AnswerHeader header, ClientClock.Reading sent) {
+            if (all.getHoldsCount() < request.getWantsCount()) {
+                isIncomplete = true;
+                return new Result.Refused(new Acquisition.NotGranted(Acquisition.Reason.REVOKED, Optional.empty()));
+            }
+            LocalLease lease = new LocalLease(
+                    clock, drift, sent, Duration.ofMillis(all.getHolds(0).getTtlMs()));
+            List<Holder> holds =
+                    all.getHoldsList().stream().map(ResponseReader::holder).toList();
+            List<LocalHold> local = holds.stream()
+                    .map(it -> call.granted(it.name(), it.token(), it.notice(), lease, header.getClusterId()))
+                    .toList();
+            return new Result.Granted(all.getToken(), holds, local, lease, () -> {
+                local.forEach(LocalHold::dropGrant);
+                abandon();
+            });
         }
 
         /** If the wait has timed out in the cluster, the response does not name the holder. So this asks for it. */
@@ -279,16 +318,17 @@ public final class LockAcquirer {
             }
         }
 
-        /** Gives up the place or the locks. Interrupts do not stop this. */
-        private void abandon(ClientClock.Reading start) {
+        /** Gives up the place, or the locks unless another request of the session has them too. Interrupts do not stop this. */
+        private void abandon() {
             try {
                 Uninterruptibly.run(() -> {
-                    Optional<Result.Granted> granted = giveUp(start, GIVE_UP_TIMEOUT);
-                    if (granted.isPresent()) {
-                        release(granted.get().token());
+                    GiveUpAllResponse response = giveUp(GIVE_UP_TIMEOUT);
+                    if (response.hasGranted() && !response.getIsShared()) {
+                        undo(response.getGranted().getToken());
                     }
-                    return granted;
+                    return response;
                 });
+
             } catch (HoldfastException e) {
                 // No node answers. The place or the locks become free when the lease expires.
             }
@@ -345,23 +385,16 @@ public final class LockAcquirer {
                     .build();
         }
 
-        /**
-         * Gives up the place in the queue.
-         *
-         * @param since the time from which the deadline counts if the locks were granted meanwhile
-         * @return the grant, if it was too late to give up
-         */
-        private Optional<Result.Granted> giveUp(ClientClock.Reading since, Duration timeout)
-                throws InterruptedException {
+        /** Gives up the place in the queue. If it is too late for that, the response contains the grant. */
+        private GiveUpAllResponse giveUp(Duration timeout) throws InterruptedException {
             if (isSet) {
                 GiveUpAllRequest message = GiveUpAllRequest.newBuilder()
                         .setOwner(request.getOwner())
                         .addAllNames(names())
                         .setTag(request.getTag())
                         .build();
-                GiveUpAllResponse response = router.call(LockServiceGrpc.getGiveUpAllMethod(), message, 0, timeout)
+                return router.call(LockServiceGrpc.getGiveUpAllMethod(), message, 0, timeout)
                         .response();
-                return response.hasGranted() ? Optional.of(granted(response.getGranted(), since)) : Optional.empty();
             }
             GiveUpRequest message = GiveUpRequest.newBuilder()
                     .setOwner(request.getOwner())
@@ -370,33 +403,47 @@ public final class LockAcquirer {
                     .build();
             GiveUpResponse response = router.call(LockServiceGrpc.getGiveUpMethod(), message, 0, timeout)
                     .response();
-            return response.hasGranted() ? Optional.of(granted(asSet(response.getGranted()), since)) : Optional.empty();
+            GiveUpAllResponse.Builder all = GiveUpAllResponse.newBuilder()
+                    .setHeader(response.getHeader())
+                    .setIsShared(response.getIsShared());
+            return (response.hasGranted() ? all.setGranted(asSet(response.getGranted())) : all).build();
         }
 
         private List<String> names() {
             return request.getWantsList().stream().map(Want::getName).toList();
         }
 
+        private void undo(long token) throws InterruptedException {
+            var unused = tags.with(tag -> {
+                Optional<HoldRegistry.Giving> call = calls.registry().undoing(owner, names(), token, tag);
+                return call.isPresent()
+                        && HoldCalls.send(call.get(), () -> {
+                            release(token, tag);
+                            call.get().endedUpTo(token);
+                            return true;
+                        });
+            });
+        }
+
         /** A single lock needs the method for one lock, because a cluster at feature level 1 refuses the one for sets. */
-        private void release(long token) throws InterruptedException {
+        private void release(long token, RequestTag tag) throws InterruptedException {
             if (isSet) {
-                ReleaseAllRequest.Builder message = ReleaseAllRequest.newBuilder()
+                ReleaseAllRequest message = ReleaseAllRequest.newBuilder()
                         .setOwner(request.getOwner())
                         .addAllNames(names())
-                        .setToken(token);
-                var unused = tags.with(tag -> router.call(
-                        LockServiceGrpc.getReleaseAllMethod(),
-                        message.setTag(tag).build(),
-                        0,
-                        GIVE_UP_TIMEOUT));
+                        .setToken(token)
+                        .setTag(tag)
+                        .build();
+                var unused = router.call(LockServiceGrpc.getReleaseAllMethod(), message, 0, GIVE_UP_TIMEOUT);
                 return;
             }
-            ReleaseRequest.Builder message = ReleaseRequest.newBuilder()
+            ReleaseRequest message = ReleaseRequest.newBuilder()
                     .setOwner(request.getOwner())
                     .setName(request.getWants(0).getName())
-                    .setToken(token);
-            var unused = tags.with(tag -> router.call(
-                    LockServiceGrpc.getReleaseMethod(), message.setTag(tag).build(), 0, GIVE_UP_TIMEOUT));
+                    .setToken(token)
+                    .setTag(tag)
+                    .build();
+            var unused = router.call(LockServiceGrpc.getReleaseMethod(), message, 0, GIVE_UP_TIMEOUT);
         }
     }
 }

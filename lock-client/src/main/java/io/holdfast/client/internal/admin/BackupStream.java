@@ -72,7 +72,7 @@ public final class BackupStream {
             CallFailure failure = CallFailure.of(e);
             throw failure.isRetryable() && !failure.isOperationRefused()
                     ? incomplete(failure.message())
-                    : failure.toException(1);
+                    : failure.toException(false);
         } finally {
             if (!isComplete) {
                 responses.close();

@@ -69,6 +69,9 @@ public final class Channels implements Endpoints {
     // A connection that has received nothing since this time is replaced before its next use.
     private final AtomicLong suspectBefore = new AtomicLong(System.nanoTime());
 
+    // Empty until it is known.
+    private volatile String clusterId = "";
+
     // Set once.
     private volatile boolean isClosed;
 
@@ -91,24 +94,24 @@ public final class Channels implements Endpoints {
             return sockets.receivedNanos() - nanos >= 0;
         }
 
-        /** {@return the stream for calls with an access token; null if the next call should go alone} */
+        /** {@return the stream for calls with the same headers; null if the next call should go alone} */
         @Nullable
-        SharedStream stream(String token) {
+        SharedStream stream(String headers) {
             if (calls.get() < SINGLE_CALLS && calls.getAndIncrement() < SINGLE_CALLS) {
                 return null;
             }
             SharedStream present = stream;
-            if (present == null || !present.isFor(token)) {
+            if (present == null || !present.isFor(headers)) {
                 synchronized (this) {
                     present = stream;
                     if (present != null && present.isUnknown()) {
                         return null;
                     }
-                    if (present == null || !present.isFor(token)) {
+                    if (present == null || !present.isFor(headers)) {
                         if (present != null) {
                             present.endWhenIdle();
                         }
-                        present = new SharedStream(channel, token);
+                        present = new SharedStream(channel, headers);
                         stream = present;
                     }
                 }
@@ -138,7 +141,7 @@ public final class Channels implements Endpoints {
 
     @Override
     public <Q, R> R call(String endpoint, MethodDescriptor<Q, R> method, Q request, Duration limit) {
-        SharedStream stream = connection(endpoint).stream(token());
+        SharedStream stream = connection(endpoint).stream(token() + " " + clusterId);
         R response = null;
         if (stream != null) {
             try {
@@ -176,6 +179,11 @@ public final class Channels implements Endpoints {
         if (connection != null && !connection.hasReceivedSince(sentNanos)) {
             suspectBefore.accumulateAndGet(sentNanos, (before, now) -> now - before > 0 ? now : before);
         }
+    }
+
+    @Override
+    public void useCluster(String id) {
+        clusterId = id;
     }
 
     @Override
@@ -243,7 +251,7 @@ public final class Channels implements Endpoints {
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .idleTimeout(IDLE_MINUTES, TimeUnit.MINUTES)
-                .intercept(authorization())
+                .intercept(headers())
                 .directExecutor()
                 .disableRetry()
                 .disableServiceConfigLookUp()
@@ -251,8 +259,8 @@ public final class Channels implements Endpoints {
                 .build();
     }
 
-    /** Sends the present access token with each call. */
-    private ClientInterceptor authorization() {
+    /** Sends the present access token and the id of the cluster with each call. */
+    private ClientInterceptor headers() {
         return new ClientInterceptor() {
             @Override
             public <Q, R> ClientCall<Q, R> interceptCall(
@@ -261,6 +269,10 @@ public final class Channels implements Endpoints {
                 String token = token();
                 if (!token.isEmpty()) {
                     headers.put(AUTHORIZATION, "Bearer " + token);
+                }
+                String cluster = clusterId;
+                if (!cluster.isEmpty()) {
+                    headers.put(CLUSTER_ID, cluster);
                 }
                 return MetadataUtils.newAttachHeadersInterceptor(headers).interceptCall(method, options, next);
             }

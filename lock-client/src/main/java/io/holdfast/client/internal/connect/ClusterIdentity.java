@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tells whether nodes belong to the same cluster. A client must use only one cluster, because two clusters would grant the same lock twice. Thread safe.
  *
- * <p>Clusters are different if their names are different or they have no member in common. Nodes of all versions report both.
+ * <p>Clusters are different if their names are different or they have no member in common. Nodes of all versions report both. {@link ClusterSelection} compares the ids of clusters.
  */
 final class ClusterIdentity {
     /** If no node of the known cluster has answered for this time, it may have been moved or restored at other addresses. */
@@ -52,6 +52,39 @@ final class ClusterIdentity {
         return verified.contains(endpoint);
     }
 
+    /** Forgets the cluster, because another one has replaced it. */
+    synchronized void reset() {
+        known = null;
+        verified.clear();
+    }
+
+    /**
+     * Rejects a node whose cluster has another id.
+     *
+     * @return the error for a client that was given the nodes of both clusters
+     */
+    synchronized ForeignNode reject(String endpoint, GetNodeStatusResponse status) {
+        verified.remove(endpoint);
+        Known before = known;
+        Known reported = described(endpoint, status, 0);
+        return before == null || before.isSame(reported)
+                ? new ForeignNode(endpoint + " belongs to another cluster named " + reported.name + ", with the id "
+                        + status.getClusterId() + ": name the nodes of one cluster only")
+                : mismatch(before, reported);
+    }
+
+    private static Known described(String endpoint, GetNodeStatusResponse status, long nowNanos) {
+        Set<String> addresses =
+                status.getMembersList().stream().map(Member::getEndpoint).collect(Collectors.toUnmodifiableSet());
+        return new Known(endpoint, status.getCluster(), addresses, nowNanos);
+    }
+
+    private static ForeignNode mismatch(Known before, Known reported) {
+        boolean isSameName = before.name.equals(reported.name);
+        return new ForeignNode(reported.endpoint + " belongs to " + reported.description(isSameName) + ", "
+                + before.endpoint + " to " + before.description(isSameName) + ": name the nodes of one cluster only");
+    }
+
     /**
      * Compares the cluster of a node with the one that the client uses. The first node decides which one that is.
      *
@@ -62,9 +95,7 @@ final class ClusterIdentity {
             verified.add(endpoint); // an in-memory store for tests
             return;
         }
-        Set<String> addresses =
-                status.getMembersList().stream().map(Member::getEndpoint).collect(Collectors.toUnmodifiableSet());
-        Known reported = new Known(endpoint, status.getCluster(), addresses, nowNanos);
+        Known reported = described(endpoint, status, nowNanos);
         Known before = known;
         boolean isSameName = before == null || before.name.equals(reported.name);
         if (isSameName
@@ -75,14 +106,12 @@ final class ClusterIdentity {
             boolean isReplaced = before.endpoint.equals(endpoint) || nowNanos - before.seenNanos > REMEMBERED_NANOS;
             if (!isReplaced) {
                 verified.remove(endpoint);
-                throw new ForeignNode(endpoint + " belongs to " + reported.description(isSameName) + ", "
-                        + before.endpoint + " to " + before.description(isSameName)
-                        + ": name the nodes of one cluster only");
+                throw mismatch(before, reported);
             }
             verified.clear();
         }
         known = reported;
         verified.add(endpoint);
-        verified.addAll(addresses);
+        verified.addAll(reported.addresses);
     }
 }

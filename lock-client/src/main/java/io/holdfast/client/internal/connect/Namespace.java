@@ -45,6 +45,11 @@ public record Namespace(String name) {
             }
 
             @Override
+            public void useCluster(String clusterId) {
+                endpoints.useCluster(clusterId);
+            }
+
+            @Override
             public void noAnswer(String endpoint, long waitedNanos) {
                 endpoints.noAnswer(endpoint, waitedNanos);
             }

@@ -25,19 +25,23 @@ public final class RequestTags {
     }
 
     /**
-     * Runs a request with a new tag. If the cluster refuses it as too old although it was sent only once, it had no effect, and is sent again with a newer tag.
+     * Runs a request with a new tag. If the cluster refuses it because of its lease time, and no earlier attempt can have had an effect, it is sent again with the present lease time.
      *
      * @param givenId an id from the caller, with which another process may repeat the request
      * @param patience how long to search for a node that reports the lease time
      */
     public <T> T with(Optional<String> givenId, Duration patience, Tagged<T> request) throws InterruptedException {
+        RequestTag tag = create(givenId, patience);
+        String cluster = router.clusterId();
         try {
-            return request.run(create(givenId, patience));
+            return request.run(tag);
         } catch (HoldfastException.TooLate e) {
-            if (e.mayHaveTakenEffect() || givenId.isPresent()) {
+            router.forgetLeaseTime();
+            // Earlier attempts that went to a cluster which has been replaced since then no longer count.
+            boolean isReplaced = !cluster.isEmpty() && !cluster.equals(router.clusterId());
+            if (!isReplaced && (e.mayHaveTakenEffect() || givenId.isPresent())) {
                 throw e;
             }
-            router.forgetLeaseTime();
             return request.run(create(givenId, patience));
         }
     }

@@ -12,6 +12,7 @@ import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.v1.AnswerHeader;
 import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.Member;
@@ -20,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -27,7 +29,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +59,9 @@ public final class Router implements AutoCloseable {
     /** How often the list of members is refreshed while the client is in use. */
     private static final long MEMBERS_MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** The shortest time between two surveys of the nodes. */
+    private static final long SURVEY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
     /** The end of each message about a cluster that does not answer. */
     public static final String NEXT_STEP = "; see: holdfast cluster status";
 
@@ -63,6 +71,17 @@ public final class Router implements AutoCloseable {
     private final CallLimit calls;
     private final List<String> configured;
     private final ClusterIdentity identity = new ClusterIdentity();
+    private final ClusterSelection selection;
+
+    // Whether the nodes are being asked which cluster they belong to, and when that last began.
+    private final AtomicBoolean isSurveying = new AtomicBoolean();
+    private volatile long surveyedAt;
+
+    // The ids of other clusters that were logged.
+    private final Set<String> otherClusters = ConcurrentHashMap.newKeySet();
+
+    private volatile Runnable onReplaced = () -> {};
+    private volatile long replacedAtIndex;
 
     // Cancelled when the client starts to close. Calls that can wait at a node run in it.
     private final Context.CancellableContext waitingCalls = Context.ROOT.withCancellation();
@@ -102,6 +121,8 @@ public final class Router implements AutoCloseable {
     public Router(List<String> endpoints, Endpoints connections, ClientClock clock, Duration timeout) {
         this.configured = List.copyOf(endpoints);
         this.endpoints = configured;
+        this.selection = new ClusterSelection(configured);
+        this.surveyedAt = clock.nanoTime() - SURVEY_PAUSE_NANOS;
         this.isOneCluster = configured.size() == 1;
         this.connections = connections;
         this.clock = clock;
@@ -162,7 +183,7 @@ public final class Router implements AutoCloseable {
         RetrySchedule schedule = new RetrySchedule(clock, blockNanos, patience.toNanos());
         String cause = "";
         Context context = blockNanos > 0 ? waitingCalls : Context.ROOT;
-        for (int attempts = 1; ; attempts++) {
+        while (true) {
             requireOpen(context);
             String endpoint = target();
             ClientClock.Reading sent = clock.read();
@@ -184,8 +205,9 @@ public final class Router implements AutoCloseable {
                 requireOpen(context);
                 failure = diagnosed(endpoint, e);
             }
+            learn(failure);
             if (!failure.isRetryable()) {
-                throw failure.toException(attempts);
+                throw failure.toException(schedule.mayHaveArrived());
             }
             // "No answer in time" does not replace an earlier cause that says more.
             cause = failure.isLate() && !cause.isEmpty() ? cause : endpoint + ": " + failure.message();
@@ -241,11 +263,12 @@ public final class Router implements AutoCloseable {
         } catch (StatusRuntimeException e) {
             requireNotInterrupted();
             CallFailure failure = CallFailure.of(e);
+            learn(failure);
             throw failure.isRetryable() && !failure.isOperationRefused()
                     ? new HoldfastException.Unavailable(
                             failure.isIndefinite() && !isRead(method),
                             "the node at " + endpoint + " does not answer: " + failure.message() + NEXT_STEP)
-                    : failure.toException(1);
+                    : failure.toException(false);
         }
     }
 
@@ -295,6 +318,25 @@ public final class Router implements AutoCloseable {
     public void close() {
         isClosed = true;
         connections.close();
+    }
+
+    public ClientClock clock() {
+        return clock;
+    }
+
+    /** {@return the id of the cluster that the client uses; empty until a node has reported one} */
+    public String clusterId() {
+        return selection.id();
+    }
+
+    /** {@return the applied index of the present cluster when the client changed to it} */
+    public long replacedAtIndex() {
+        return replacedAtIndex;
+    }
+
+    /** Sets what happens after the client has changed to a cluster that has replaced the previous one. */
+    public void onClusterReplaced(Runnable action) {
+        onReplaced = action;
     }
 
     /** How long a call searches for a leader that answers. */
@@ -372,15 +414,86 @@ public final class Router implements AutoCloseable {
         return leaseTime;
     }
 
-    /** Makes the next call of {@link #leaseTime} ask a node. */
+    /** Makes the next call of {@link #leaseTime} ask a node, and take its answer even if that is an earlier time. */
     public void forgetLeaseTime() {
         hasLeaseTime = false;
     }
 
     /** Learns from the response of the leader where it is, and which lease time it is. */
     public void learn(AnswerHeader header) {
+        if (selection.isOther(header.getClusterId())) {
+            survey();
+            return;
+        }
+        selection.adoptFirst(header.getClusterId(), connections::useCluster);
         learnLeaseTime(header.getLeaseTime());
         learnLeader(header.getNodeId());
+    }
+
+    /** Learns from a failed call whether the cluster may have been replaced. Does not block. */
+    public void learn(CallFailure failure) {
+        if (failure.reason() == ErrorReason.OTHER_CLUSTER) {
+            survey();
+        }
+    }
+
+    /** Asks all known addresses for their status, and changes to another cluster if that has replaced the present one. */
+    private void survey() {
+        if (isClosed || clock.nanoTime() - surveyedAt < SURVEY_PAUSE_NANOS || !isSurveying.compareAndSet(false, true)) {
+            return;
+        }
+        surveyedAt = clock.nanoTime();
+        Set<String> addresses = selection.addresses();
+        Map<String, GetNodeStatusResponse> answers = new ConcurrentHashMap<>();
+        AtomicInteger open = new AtomicInteger(addresses.size());
+        for (String endpoint : addresses) {
+            requestStatus(endpoint, status -> answers.put(endpoint, status), () -> {
+                if (open.decrementAndGet() == 0) {
+                    try {
+                        surveyed(answers);
+                    } finally {
+                        isSurveying.set(false);
+                    }
+                }
+            });
+        }
+    }
+
+    private void surveyed(Map<String, GetNodeStatusResponse> answers) {
+        Optional<String> successor = selection.successor(answers, clock.nanoTime());
+        if (successor.isPresent()) {
+            changeTo(successor.get(), Objects.requireNonNull(answers.get(successor.get())));
+            onReplaced.run();
+            return;
+        }
+        answers.forEach((endpoint, status) -> {
+            if (selection.isOther(status.getClusterId()) && otherClusters.add(status.getClusterId())) {
+                LOG.warn(
+                        "{} is not used while it belongs to another cluster ({}, id {})",
+                        endpoint,
+                        status.getCluster(),
+                        status.getClusterId());
+            }
+        });
+    }
+
+    private synchronized void changeTo(String endpoint, GetNodeStatusResponse status) {
+        LOG.warn(
+                "The cluster was restored or replaced: its id is {} and no longer {}. All locks and sessions of this client are lost",
+                status.getClusterId(),
+                selection.id());
+        identity.reset();
+        foreign.clear();
+        endpointById.clear();
+        leader = null;
+        forgetLeaseTime();
+        replacedAtIndex = status.getAppliedIndex();
+        selection.use(status.getClusterId(), connections::useCluster);
+        try {
+            learnMembers(endpoint, status);
+        } catch (ClusterIdentity.ForeignNode e) {
+            throw new IllegalStateException("the first node of a cluster cannot be foreign", e);
+        }
     }
 
     private void learnLeader(String nodeId) {
@@ -392,14 +505,40 @@ public final class Router implements AutoCloseable {
 
     /** Some nodes are behind others, so the greatest lease time is the right one. */
     private synchronized void learnLeaseTime(long seen) {
-        leaseTime = Math.max(leaseTime, seen);
+        leaseTime = hasLeaseTime ? Math.max(leaseTime, seen) : seen;
         leaseTimeSeenAt = clock.nanoTime();
         hasLeaseTime = true;
     }
 
-    private synchronized void learn(String from, GetNodeStatusResponse status) throws ClusterIdentity.ForeignNode {
+    /**
+     * Learns from the status of a node.
+     *
+     * @throws ClusterIdentity.ForeignNode if the configured nodes belong to several clusters
+     * @throws StatusRuntimeException if another cluster has appeared at the address of the node
+     */
+    private void learn(String from, GetNodeStatusResponse status) throws ClusterIdentity.ForeignNode {
+        if (selection.isOther(status.getClusterId())) {
+            ClusterIdentity.ForeignNode why = identity.reject(from, status);
+            survey();
+            if (!isOneCluster && ClusterSelection.hasLeader(status)) {
+                throw why;
+            }
+            throw Status.UNAVAILABLE.withDescription(why.getMessage()).asRuntimeException();
+        }
+        learnMembers(from, status);
+    }
+
+    private synchronized void learnMembers(String from, GetNodeStatusResponse status)
+            throws ClusterIdentity.ForeignNode {
+        if (selection.isOther(status.getClusterId())) {
+            return; // the client has just changed to another cluster
+        }
         if (configured.size() > 1) {
             identity.check(from, status, clock.nanoTime());
+        }
+        if (ClusterSelection.hasLeader(status)) {
+            selection.adoptFirst(status.getClusterId(), connections::useCluster);
+            selection.seen(status);
         }
         membersSeenAt.set(clock.nanoTime());
         // A node that knows no leader may have been removed from the cluster. So its list only adds members.
@@ -441,7 +580,7 @@ public final class Router implements AutoCloseable {
         for (Map.Entry<String, Future<GetNodeStatusResponse>> node : asked.entrySet()) {
             try {
                 learn(node.getKey(), node.getValue().get());
-            } catch (ExecutionException e) {
+            } catch (ExecutionException | StatusRuntimeException e) {
                 LOG.debug("{} does not answer; it is verified before it is used", node.getKey(), e);
             } catch (ClusterIdentity.ForeignNode e) {
                 throw new HoldfastException.InvalidArgument("endpoints", String.valueOf(e.getMessage()));
@@ -525,7 +664,7 @@ public final class Router implements AutoCloseable {
                 requireNotInterrupted();
                 CallFailure failure = diagnosed(endpoint, e);
                 if (failure.isDenied()) {
-                    throw failure.toException(1); // all nodes have the same access tokens
+                    throw failure.toException(false); // all nodes have the same access tokens
                 }
                 next = first + i + 1;
                 if (clock.nanoTime() - end >= 0) {
@@ -559,25 +698,44 @@ public final class Router implements AutoCloseable {
     }
 
     private void requestStatus(String endpoint) {
-        ClusterServiceGrpc.newStub(connections.to(endpoint))
+        requestStatus(
+                endpoint,
+                status -> {
+                    try {
+                        learn(endpoint, status);
+                    } catch (ClusterIdentity.ForeignNode e) {
+                        exclude(endpoint, e);
+                    } catch (StatusRuntimeException e) {
+                        LOG.debug("The members of {} are ignored", endpoint, e);
+                    }
+                },
+                () -> {});
+    }
+
+    /**
+     * Asks a node for its status without waiting.
+     *
+     * @param done runs after the response, and also if there is none
+     */
+    private void requestStatus(String endpoint, Consumer<GetNodeStatusResponse> answered, Runnable done) {
+        // Outside of the caller's gRPC context, which may be cancelled before the response arrives.
+        Context.ROOT.run(() -> ClusterServiceGrpc.newStub(connections.to(endpoint))
                 .withDeadlineAfter(STATUS_NANOS, TimeUnit.NANOSECONDS)
                 .getNodeStatus(GetNodeStatusRequest.getDefaultInstance(), new StreamObserver<>() {
                     @Override
                     public void onNext(GetNodeStatusResponse status) {
-                        try {
-                            learn(endpoint, status);
-                        } catch (ClusterIdentity.ForeignNode e) {
-                            exclude(endpoint, e);
-                        }
+                        answered.accept(status);
                     }
 
                     @Override
                     public void onError(Throwable failure) {
-                        // The next refresh asks again.
+                        done.run();
                     }
 
                     @Override
-                    public void onCompleted() {}
-                });
+                    public void onCompleted() {
+                        done.run();
+                    }
+                }));
     }
 }

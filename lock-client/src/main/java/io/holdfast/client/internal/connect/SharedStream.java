@@ -43,22 +43,22 @@ final class SharedStream implements StreamObserver<CallAnswers> {
     // Why the stream has ended. Set once, before the open calls fail.
     private volatile @Nullable Status end;
 
-    private final String token;
+    private final String headers;
     private volatile boolean isReplaced;
 
     /**
      * Opens a stream.
      *
-     * @param token the access token that the stream is opened with; empty if none
+     * @param headers identifies the headers that the stream is opened with: the access token and the cluster
      */
-    SharedStream(Channel node, String token) {
-        this.token = token;
+    SharedStream(Channel node, String headers) {
+        this.headers = headers;
         requests = CallServiceGrpc.newStub(node).carryCalls(this);
     }
 
-    /** {@return whether calls with an access token can use this stream} */
+    /** {@return whether calls with these headers can use this stream} */
     boolean isFor(String other) {
-        return end == null && token.equals(other);
+        return end == null && headers.equals(other);
     }
 
     /** Ends the stream after its last call, because another stream has replaced it. */

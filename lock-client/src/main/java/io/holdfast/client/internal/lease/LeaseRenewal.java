@@ -1,10 +1,8 @@
 package io.holdfast.client.internal.lease;
 
 import io.holdfast.client.Loss;
-import io.holdfast.client.Notice;
 import io.holdfast.client.spi.ClientClock;
 import java.time.Duration;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +44,7 @@ public final class LeaseRenewal implements RenewalSender.Result {
             return Long.MAX_VALUE;
         }
 
-        default void renewed(Optional<Notice> notice) {}
+        default void renewed() {}
 
         default void atRisk(Duration remaining, String why) {}
 
@@ -62,8 +60,8 @@ public final class LeaseRenewal implements RenewalSender.Result {
         this.dueNanos = nextRenewalNanos();
     }
 
-    /** Starts the renewal. Any thread. */
-    public void start() {
+    /** Starts the renewal, or checks it again because a limit has changed. Any thread. */
+    public void checkSoon() {
         watchdog.agenda().soon(this::check);
     }
 
@@ -112,13 +110,13 @@ public final class LeaseRenewal implements RenewalSender.Result {
     }
 
     @Override
-    public void renewed(Optional<Notice> notice) {
+    public void renewed() {
         isSent = false;
         hasWarned = false;
         pauseNanos = FIRST_PAUSE_NANOS;
         dueNanos = nextRenewalNanos();
         if (!callback.isEnded()) {
-            callback.renewed(notice);
+            callback.renewed();
             check();
         }
     }

@@ -174,6 +174,7 @@ public final class LeaseStream implements RenewalSender {
         RenewalBatch batch = sent;
         sent = null;
         CallFailure failure = CallFailure.of(why);
+        router.learn(failure);
         if (batch != null && failure.isInvalidRequest()) {
             refused(batch, failure);
         } else {

@@ -45,6 +45,21 @@ public final class LocalLease {
         }
     }
 
+    /** {@return a lease with the same deadline, which is extended independently} */
+    LocalLease copy() {
+        Term present = term;
+        return new LocalLease(clock, drift, present.sent, present.ttl);
+    }
+
+    /** {@return the local end of a lease time that the cluster has reported in its response to a request} */
+    long deadlineNanos(ClientClock.Reading sent, Duration leaseTime) {
+        return new Term(sent, leaseTime).deadlineNanos(drift);
+    }
+
+    ClientClock.Reading sent() {
+        return term.sent;
+    }
+
     public Duration ttl() {
         return term.ttl;
     }

@@ -1,6 +1,7 @@
 package io.holdfast.client.internal.lease;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import io.holdfast.client.Loss;
 import io.holdfast.client.Notice;
 import io.holdfast.client.internal.lease.RenewalSender.Due;
@@ -11,14 +12,12 @@ import io.holdfast.v1.KeepAliveRequest;
 import io.holdfast.v1.RenewLeasesRequest;
 import io.holdfast.v1.RenewLeasesResponse;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The renewals in one message. For the thread of the watchdog, except {@link #extendLeases}. */
 final class RenewalBatch {
@@ -30,25 +29,37 @@ final class RenewalBatch {
     private final ClientClock.Reading sent;
     private final KeepAliveRequest message;
 
-    // First the locks and then the sessions, each in the order of the message.
-    private final List<Due> renewals = new ArrayList<>();
+    private final List<Due> renewals;
+
+    // For each renewal: its position in the list of the message that contains it.
+    private final int[] positions;
+
     private long responseDueNanos;
     private boolean hasResponseDue;
 
     private RenewalBatch(List<Due> due, long number, ClientClock.Reading sent) {
         this.sent = sent;
+        this.renewals = List.copyOf(due);
+        this.positions = new int[due.size()];
         RenewLeasesRequest.Builder leases = RenewLeasesRequest.newBuilder();
-        List<Due> sessions = new ArrayList<>();
-        for (Due it : due) {
-            if (it.subject() instanceof RenewalSender.Subject.Hold hold) {
+        Map<ByteString, Integer> sessions = new LinkedHashMap<>();
+        for (int i = 0; i < positions.length; i++) {
+            RenewalSender.Subject subject = renewals.get(i).subject();
+            if (subject instanceof RenewalSender.Subject.Hold hold) {
+                positions[i] = leases.getHoldsCount();
                 leases.addHolds(hold.renewal());
-                renewals.add(it);
-            } else if (it.subject() instanceof RenewalSender.Subject.Session session) {
-                leases.addSessionIds(session.id());
-                sessions.add(it);
+            } else if (subject instanceof RenewalSender.Subject.Session session) {
+                sessions.putIfAbsent(session.id(), sessions.size());
+            } else if (subject instanceof RenewalSender.Subject.SessionHold hold) {
+                positions[i] = leases.getSessionHoldsCount();
+                leases.addSessionHolds(RenewLeasesRequest.SessionHold.newBuilder()
+                        .setSession(sessions.computeIfAbsent(hold.session(), id -> sessions.size()))
+                        .setName(hold.name())
+                        .setToken(hold.token()));
             }
         }
-        renewals.addAll(sessions);
+        leases.addAllSessionIds(sessions.keySet());
+
         message = KeepAliveRequest.newBuilder()
                 .setNumber(number)
                 .setLeases(leases)
@@ -60,15 +71,23 @@ final class RenewalBatch {
         int count = 0;
         int bytes = 0;
         while (count < waiting.size() && count < maxLeases && (count == 0 || bytes < MAX_BYTES)) {
-            bytes += waiting.get(count).subject() instanceof RenewalSender.Subject.Hold hold
-                    ? hold.renewal().getSerializedSize()
-                    : RequestFields.ID_BYTES;
+            bytes += bytes(waiting.get(count).subject());
+
             count++;
         }
         List<Due> first = waiting.subList(0, count);
         RenewalBatch batch = new RenewalBatch(first, number, sent);
         first.clear();
         return batch;
+    }
+
+    private static int bytes(RenewalSender.Subject subject) {
+        if (subject instanceof RenewalSender.Subject.Hold hold) {
+            return hold.renewal().getSerializedSize();
+        }
+        return subject instanceof RenewalSender.Subject.SessionHold hold
+                ? RequestFields.ID_BYTES + CodedOutputStream.computeStringSizeNoTag(hold.name())
+                : RequestFields.ID_BYTES;
     }
 
     KeepAliveRequest message() {
@@ -102,41 +121,81 @@ final class RenewalBatch {
         return true;
     }
 
-    /** Extends the leases that the cluster has renewed. Any thread. */
+    /** Extends the leases that the cluster has renewed without a notice. Any thread. */
     void extendLeases(RenewLeasesResponse response) {
-        BitSet gone = gone(response);
-        for (int i = gone.nextClearBit(0); i < renewals.size(); i = gone.nextClearBit(i + 1)) {
-            renewals.get(i).lease().extend(sent);
-        }
-    }
-
-    /** The indexes of the renewals whose lease has ended in the cluster. */
-    private BitSet gone(RenewLeasesResponse response) {
-        BitSet gone = new BitSet();
-        response.getGoneHoldsList().forEach(gone::set);
-        if (response.getGoneSessionsCount() > 0) {
-            Set<ByteString> sessions = new HashSet<>(response.getGoneSessionsList());
-            for (int i = 0; i < renewals.size(); i++) {
-                if (renewals.get(i).subject() instanceof RenewalSender.Subject.Session session
-                        && sessions.contains(session.id())) {
-                    gone.set(i);
-                }
+        Answers answers = new Answers(response);
+        for (int i = 0; i < renewals.size(); i++) {
+            if (answers.isConfirmed(i) && answers.notice(i) == null) {
+                renewals.get(i).lease().extend(sent);
             }
         }
-        return gone;
     }
 
     void answered(RenewLeasesResponse response) {
-        BitSet gone = gone(response);
-        Map<Integer, Notice> notices = new HashMap<>();
-        response.getRevokingList().forEach(it -> notices.put(it.getHold(), ResponseReader.notice(it.getNotice())));
+        Answers answers = new Answers(response);
         for (int i = 0; i < renewals.size(); i++) {
-            RenewalSender.Result result = renewals.get(i).result();
-            if (gone.get(i)) {
-                result.refused(Loss.NOT_HELD, "the lease has ended in the cluster");
-            } else {
-                result.renewed(Optional.ofNullable(notices.get(i)));
+            Due due = renewals.get(i);
+            Notice notice = answers.notice(i);
+            if (answers.isGone(i)) {
+                due.result().refused(Loss.NOT_HELD, "the lease has ended in the cluster");
+                continue;
             }
+            if (notice != null) {
+                due.result().revoking(notice, sent);
+                due.lease().extend(sent);
+            }
+            due.result().renewed();
+        }
+    }
+
+    /** What a response says about each renewal, by its index. */
+    private final class Answers {
+        private final boolean knowsSessionHolds;
+        private final Set<ByteString> goneSessions;
+        private final Set<Integer> goneHolds;
+        private final Set<Integer> goneSessionHolds;
+        private final Map<Integer, Notice> noticesOfHolds;
+        private final Map<Integer, Notice> noticesOfSessionHolds;
+
+        Answers(RenewLeasesResponse response) {
+            knowsSessionHolds = response.hasSessionHolds();
+            goneSessions = Set.copyOf(response.getGoneSessionsList());
+            goneHolds = Set.copyOf(response.getGoneHoldsList());
+            goneSessionHolds = Set.copyOf(response.getSessionHolds().getGoneList());
+            noticesOfHolds = notices(response.getRevokingList());
+            noticesOfSessionHolds = notices(response.getSessionHolds().getRevokingList());
+        }
+
+        private static Map<Integer, Notice> notices(List<RenewLeasesResponse.Revoking> revoking) {
+            Map<Integer, Notice> notices = new HashMap<>();
+            revoking.forEach(it -> notices.put(it.getHold(), ResponseReader.notice(it.getNotice())));
+            return notices;
+        }
+
+        boolean isGone(int index) {
+            RenewalSender.Subject subject = renewals.get(index).subject();
+            if (subject instanceof RenewalSender.Subject.Session session) {
+                return goneSessions.contains(session.id());
+            }
+            return subject instanceof RenewalSender.Subject.SessionHold hold
+                    ? goneSessions.contains(hold.session()) || goneSessionHolds.contains(positions[index])
+                    : goneHolds.contains(positions[index]);
+        }
+
+        boolean isConfirmed(int index) {
+            return !isGone(index)
+                    && (knowsSessionHolds
+                            || !(renewals.get(index).subject() instanceof RenewalSender.Subject.SessionHold));
+        }
+
+        @Nullable
+        Notice notice(int index) {
+            RenewalSender.Subject subject = renewals.get(index).subject();
+            if (subject instanceof RenewalSender.Subject.Session) {
+                return null;
+            }
+            return (subject instanceof RenewalSender.Subject.Hold ? noticesOfHolds : noticesOfSessionHolds)
+                    .get(positions[index]);
         }
     }
 

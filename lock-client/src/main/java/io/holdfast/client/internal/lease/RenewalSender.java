@@ -3,8 +3,8 @@ package io.holdfast.client.internal.lease;
 import com.google.protobuf.ByteString;
 import io.holdfast.client.Loss;
 import io.holdfast.client.Notice;
+import io.holdfast.client.spi.ClientClock;
 import io.holdfast.v1.RenewRequest;
-import java.util.Optional;
 
 /** Sends renewals. Called on the thread of the {@link Watchdog}. */
 public interface RenewalSender {
@@ -27,16 +27,22 @@ public interface RenewalSender {
 
         /** A session. */
         record Session(ByteString id) implements Subject {}
+
+        /** A lock of a session. Nodes of older versions say nothing about it, and then its lease is not extended. */
+        record SessionHold(ByteString session, String name, long token) implements Subject {}
     }
 
     /** Receives the result of a renewal, on the thread of the watchdog. */
     interface Result {
         /**
-         * Reports success.
+         * Reports that the lock is being revoked, before its lease is extended. The renewal does not prevent its end.
          *
-         * @param notice present if the lock is being revoked; the renewal does not prevent that
+         * @param sent when the request was sent
          */
-        void renewed(Optional<Notice> notice);
+        default void revoking(Notice notice, ClientClock.Reading sent) {}
+
+        /** Reports success. */
+        void renewed();
 
         /** Reports that the lease has ended, or cannot be renewed. */
         void refused(Loss loss, String why);

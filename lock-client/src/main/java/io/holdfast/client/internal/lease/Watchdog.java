@@ -13,6 +13,16 @@ import java.util.concurrent.Executor;
  * @param listeners calls listeners, so that a slow listener does not delay renewals
  * @param renewals sends renewals
  * @param observer receives what is held and lost
+ * @param holds knows what the client holds and renews
  */
 public record Watchdog(
-        ClientClock clock, Agenda agenda, Executor listeners, RenewalSender renewals, ClientObserver observer) {}
+        ClientClock clock,
+        Agenda agenda,
+        Executor listeners,
+        RenewalSender renewals,
+        ClientObserver observer,
+        HoldRegistry holds) {
+    Watchdog withRenewals(RenewalSender other) {
+        return new Watchdog(clock, agenda, listeners, other, observer, holds);
+    }
+}

@@ -1,4 +1,4 @@
-/** Internal. Renews leases, and computes how long this process may rely on them. */
+/** Internal. Renews leases, and decides how long this process may rely on its holds. */
 @NullMarked
 package io.holdfast.client.internal.lease;
 

@@ -139,7 +139,7 @@ public record CallFailure(
     public boolean isRetryable() {
         return switch (reason) {
             case NO_LEADER, OUTCOME_UNKNOWN, SHUTTING_DOWN, OVERLOADED, ERROR_REASON_UNSPECIFIED -> true;
-            case DISK_UNUSABLE, WATCH_TOO_SLOW, WATCH_INTERRUPTED -> true; // at another node
+            case DISK_UNUSABLE, WATCH_TOO_SLOW, WATCH_INTERRUPTED, OTHER_CLUSTER -> true; // at another node
             default -> false;
         };
     }
@@ -164,16 +164,16 @@ public record CallFailure(
     /**
      * Converts a failure that a retry does not solve.
      *
-     * @param attempts how often the request was sent
+     * @param mayHaveArrivedBefore whether an earlier attempt of the request may have had an effect
      */
-    public HoldfastException toException(int attempts) {
+    public HoldfastException toException(boolean mayHaveArrivedBefore) {
         if (isOperationRefused()) {
             return new HoldfastException.OperationRefused(reason.name(), message);
         }
         return switch (reason) {
             case INVALID_FIELD, REQUEST_TOO_LARGE -> new HoldfastException.InvalidArgument(field, message);
             case NO_SUCH_SESSION -> new HoldfastException.NoSuchSession(message);
-            case TOO_LATE, ALREADY_ANSWERED -> new HoldfastException.TooLate(attempts == 1, message);
+            case TOO_LATE, ALREADY_ANSWERED -> new HoldfastException.TooLate(!mayHaveArrivedBefore, message);
             case TOO_OLD -> new HoldfastException.TooOld(firstIndex, message);
             case ACCESS_DENIED -> new HoldfastException.Denied(message);
             case LIMIT_REACHED -> new HoldfastException.LimitReached(message);

@@ -31,6 +31,7 @@ class NamespaceTest {
             "blocker_label",
             "by",
             "cluster",
+            "cluster_id",
             "data_folder",
             "digest",
             "endpoint",

@@ -48,6 +48,9 @@ public final class CommandMapper {
     /** Maximum number of leases of each kind that one request renews. */
     private static final int MAX_RENEWALS = 10_000;
 
+    /** No entry is applied while they are read, and their notices must fit into one answer. */
+    private static final int MAX_SESSION_HOLDS = 2_000;
+
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final LongSupplier leaseTimeNanos;
@@ -231,6 +234,15 @@ public final class CommandMapper {
         sessionIds(fields, request.getSessionIdsList());
         for (int i = 0; i < Math.min(request.getHoldsCount(), MAX_RENEWALS); i++) {
             renewal(fields, "holds[" + i + "].", request.getHolds(i));
+        }
+        fields.inRange(
+                "session_holds", request.getSessionHoldsCount(), 0, sessions == 0 ? 0 : MAX_SESSION_HOLDS, " holds");
+        for (int i = 0; i < Math.min(request.getSessionHoldsCount(), sessions == 0 ? 0 : MAX_SESSION_HOLDS); i++) {
+            RenewLeasesRequest.SessionHold hold = request.getSessionHolds(i);
+            String prefix = "session_holds[" + i + "].";
+            fields.inRange(prefix + "session", hold.getSession(), 0, sessions - 1, "");
+            fields.bound(prefix + "name", Bounds.name(hold.getName()));
+            fields.bound(prefix + "token", Bounds.token(hold.getToken()));
         }
         fields.done();
         List<Command> commands = new ArrayList<>(request.getHoldsCount() + 1);

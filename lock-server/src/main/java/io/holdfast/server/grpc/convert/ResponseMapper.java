@@ -33,17 +33,21 @@ import io.holdfast.v1.SetLimitResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Converts the outcomes of commands to responses of the public API. Outcomes that are errors in the API are thrown. */
 public final class ResponseMapper {
     private final String nodeId;
+    private final Supplier<String> clusterId;
 
     /**
      * Creates a mapper.
      *
      * @param nodeId the node that every response names
+     * @param clusterId returns the id of its cluster
      */
-    public ResponseMapper(String nodeId) {
+    public ResponseMapper(String nodeId, Supplier<String> clusterId) {
+        this.clusterId = clusterId;
         this.nodeId = nodeId;
     }
 
@@ -52,6 +56,7 @@ public final class ResponseMapper {
                 .setAppliedIndex(answer.appliedIndex())
                 .setLeaseTime(answer.leaseTimeNanos())
                 .setNodeId(nodeId)
+                .setClusterId(clusterId.get())
                 .build();
     }
 

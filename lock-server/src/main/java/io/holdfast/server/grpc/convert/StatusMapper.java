@@ -157,8 +157,13 @@ public final class StatusMapper {
             case NO_SUCH_SESSION, NO_SUCH_MEMBER, NO_SUCH_PRINCIPAL -> Status.Code.NOT_FOUND;
             case ALREADY_MEMBER -> Status.Code.ALREADY_EXISTS;
             case CHANGE_UNDER_WAY -> Status.Code.ABORTED;
-            case TOO_LATE, ALREADY_ANSWERED, MEMBER_NOT_READY, LAST_MEMBER, FEATURE_LEVEL_TOO_LOW, NO_ADMINISTRATOR ->
-                Status.Code.FAILED_PRECONDITION;
+            case TOO_LATE,
+                    ALREADY_ANSWERED,
+                    MEMBER_NOT_READY,
+                    LAST_MEMBER,
+                    FEATURE_LEVEL_TOO_LOW,
+                    NO_ADMINISTRATOR,
+                    OTHER_CLUSTER -> Status.Code.FAILED_PRECONDITION;
             case ACCESS_DENIED -> isKnownCaller ? Status.Code.PERMISSION_DENIED : Status.Code.UNAUTHENTICATED;
             case INTERNAL_ERROR, ERROR_REASON_UNSPECIFIED, UNRECOGNIZED -> Status.Code.INTERNAL;
         };
