@@ -9,6 +9,9 @@ import io.holdfast.client.Acquisition;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockRequest;
+import io.holdfast.client.LockSetAcquisition;
+import io.holdfast.client.LockSetRequest;
+import io.holdfast.client.ReleaseResult;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.HostPort;
@@ -250,6 +253,52 @@ class PermissionsIT {
         @Override
         public void close() throws IOException {
             socket.close();
+        }
+    }
+
+    @Test
+    void a_token_alone_releases_a_lock_of_the_same_principal_at_each_node_but_not_of_another_one() throws Exception {
+        var unused = token("ops");
+        assertThat(run("auth", "create", "shop", "--allow", "acquire=orders/").code())
+                .isZero();
+        assertThat(run("auth", "create", "rival", "--allow", "acquire=orders/").code())
+                .isZero();
+        Path shop = token("shop");
+        Path rival = token("rival");
+        assertThat(run("auth", "enable").code()).isZero();
+
+        for (String endpoint : endpoints) { // followers forward to the leader
+            try (HoldfastClient client = HoldfastClient.builder()
+                            .endpoints(List.of(endpoint))
+                            .accessTokenFile(shop)
+                            .build();
+                    HoldfastClient other = HoldfastClient.builder()
+                            .endpoints(List.of(endpoint))
+                            .accessTokenFile(rival)
+                            .build()) {
+                LockSetRequest request =
+                        LockSetRequest.of("orders/1", "orders/2", "orders/3").withTtl(Duration.ofMinutes(5));
+                long token = ((LockSetAcquisition.Granted) client.acquireAll(request))
+                        .grant()
+                        .token();
+
+                assertThatThrownBy(() -> other.holds().releaseByToken(List.of("orders/1"), token, 0))
+                        .isInstanceOf(HoldfastException.Denied.class)
+                        .hasMessageContaining("does not belong to this principal");
+                CommandLineRun released = at(
+                        endpoint,
+                        "release",
+                        "orders/1",
+                        "--token",
+                        Long.toString(token),
+                        "--access-token-file",
+                        shop.toString());
+                assertThat(released.code()).as(released.err()).isZero();
+                assertThat(client.holds().releaseByToken(List.of("orders/1"), token, 0))
+                        .isInstanceOf(ReleaseResult.NotHeld.class);
+                assertThat(client.holds().releaseByToken(List.of("orders/2", "orders/3"), token, 0))
+                        .isEqualTo(new ReleaseResult.Released(token));
+            }
         }
     }
 }

@@ -64,7 +64,7 @@ public final class WatchCommand extends ClientCommand {
                 Printer.note("watching; press Ctrl-C to stop");
             }
             for (long shown = 1; ; shown++) {
-                LockEvent event = events.next();
+                LockEvent event = next(events);
                 print(EventText.json(event), EventText.line(event));
                 if (shown == count || Printer.isClosed()) {
                     return ExitCode.YES;
@@ -73,6 +73,20 @@ public final class WatchCommand extends ClientCommand {
         } catch (HoldfastException.TooOld e) {
             throw new CommandFailure(
                     ExitCode.NO, "TOO_OLD", "--from", e.getMessage() + "; start with --from " + e.firstIndex());
+        }
+    }
+
+    /** {@return the next event; a restore is reported, and the watch continues after it} */
+    private static LockEvent next(EventStream events) throws InterruptedException {
+        while (true) {
+            try {
+                return events.next();
+            } catch (HoldfastException.TooOld gap) {
+                if (!gap.isRestore()) {
+                    throw gap;
+                }
+                Printer.note("holdfast: " + gap.getMessage());
+            }
         }
     }
 }

@@ -107,13 +107,14 @@ public final class ElectCommand implements Callable<Integer> {
     }
 
     /**
-     * Leads until the lease is lost.
+     * Leads until the lease is lost, or is being revoked.
      *
      * @throws InterruptedException if the process is stopped; the lock is released then, so that another client can lead at once
      */
     private CommandFailure lead(HoldfastClient client, Grant grant) throws InterruptedException {
         CompletableFuture<String> lost = new CompletableFuture<>();
         KeepAlive renewing = client.keepAlive(grant, (gone, reason) -> lost.complete(reason));
+        var unusedNotice = renewing.noticeFuture().thenAccept(notice -> lost.complete(LockText.revocation(notice)));
         try {
             output.print(LockJson.grant(grant), LockText.grant(grant));
             String reason = GracefulStop.run(() -> {
@@ -127,6 +128,7 @@ public final class ElectCommand implements Callable<Integer> {
                     throw new IllegalStateException("the future never fails", e);
                 }
             });
+            // The lock is not released: a program that relies on this process needs time to notice its end.
             return new CommandFailure(ExitCode.LOST, "LOST", "", name + ": leadership is lost: " + reason);
         } finally {
             renewing.close();

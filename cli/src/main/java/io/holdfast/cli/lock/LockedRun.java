@@ -19,6 +19,7 @@ import io.holdfast.client.HoldfastException;
 import io.holdfast.client.KeepAlive;
 import io.holdfast.client.LeaseListener;
 import io.holdfast.client.LockRequest;
+import io.holdfast.client.Notice;
 import io.holdfast.client.Owner;
 import java.io.IOException;
 import java.time.Duration;
@@ -169,6 +170,11 @@ final class LockedRun {
         public long deadlineNanos() {
             return grant.deadlineNanos();
         }
+
+        @Override
+        public Optional<String> revocation() {
+            return grant.notice().map(LockText::revocation);
+        }
     }
 
     /** Tells the supervisor about renewals and the loss of the lease. */
@@ -181,6 +187,11 @@ final class LockedRun {
 
         @Override
         public void renewed(Grant grant) {
+            supervisor.renewed();
+        }
+
+        @Override
+        public void revoking(Grant grant, Notice notice) {
             supervisor.renewed();
         }
 

@@ -9,6 +9,7 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LockText;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.Mode;
 import io.holdfast.client.Owner;
 import io.holdfast.client.ReleaseResult;
@@ -30,6 +31,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Name the hold by its token, its owner or its session. With NAME alone, the command shows who holds the lock and how to release it.",
+            "With permissions, the token alone is enough for the principal that holds the lock, and for administrators.",
             "Exit code: 0 released, 1 not held by that owner or with that token.",
             "",
             "Examples:",
@@ -63,7 +65,7 @@ public final class ReleaseCommand extends ClientCommand {
         if (permits != null && names.size() > 1) {
             throw CommandFailure.usage("permits", "--permits needs exactly one NAME");
         }
-        return switch (release(client, owner(client))) {
+        return switch (release(client)) {
             case ReleaseResult.Released it ->
                 print(
                         json(it.token()).put("released", true),
@@ -77,15 +79,29 @@ public final class ReleaseCommand extends ClientCommand {
         };
     }
 
-    /** {@return the owner that the user named, or the one that holds a lock with the token that the user named} */
-    private Owner owner(HoldfastClient client) throws InterruptedException {
+    private ReleaseResult release(HoldfastClient client) throws InterruptedException {
         Optional<Owner> named = hold.ownerIfNamed();
         if (named.isPresent()) {
-            return named.get();
+            return release(client, named.get());
         }
+
         if (hold.token().isEmpty()) {
             throw MissingHold.failure(client, names.get(0), spec, "release", it -> List.of("--token", it));
         }
+        if (permits == null || permits > 0) {
+            try {
+                return client.holds().releaseByToken(names, hold.token().getAsLong(), permits == null ? 0 : permits);
+            } catch (HoldfastException.InvalidArgument e) {
+                if (!e.field().startsWith("owner")) {
+                    throw e;
+                }
+            }
+        }
+        return release(client, ownerOfToken(client));
+    }
+
+    /** {@return the owner that holds a lock with the token, for nodes of older versions, which need it for a release} */
+    private Owner ownerOfToken(HoldfastClient client) throws InterruptedException {
         // A token belongs to one hold, which never changes its owner. So the release ends this hold or none.
         for (String name : names) {
             if (client.check(name, hold.token().getAsLong()) instanceof TokenCheck.Current current) {

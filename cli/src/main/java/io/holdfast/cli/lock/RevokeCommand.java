@@ -16,6 +16,7 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Revocation;
+import io.holdfast.client.TokenCheck;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +35,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "With NAME alone, shows who holds the lock and how to revoke it. Without --yes, nothing is changed.",
-            "The holder sees the notice and its reason, and has --grace to stop. Then the next client in the queue gets the lock. Only the fencing token stops a holder that writes on.",
+            "The holder sees the notice and its reason at its next renewal, usually within a third of its TTL, and has the rest of --grace to stop. Then the next client in the queue gets the lock. Only the fencing token stops a holder that writes on.",
             "Exit code: 0 revoked or shown, 1 nobody holds the lock with that token.",
             "",
             "Examples:",
@@ -42,6 +43,8 @@ import picocli.CommandLine.Spec;
             "  holdfast revoke orders/42 --if-token 1376256 --reason 'host replaced' --yes"
         })
 public final class RevokeCommand extends ClientCommand {
+    private static final Duration LONGEST_LEASE = Duration.ofHours(24);
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -81,17 +84,46 @@ public final class RevokeCommand extends ClientCommand {
             return show(token, client.get(name, false));
         }
         String revoker = by == null ? LeaseOptions.userAtHost() : by;
+        // Without a grace period, the response no longer describes the holder.
+        Optional<Holder> before = grace.isZero() && client.check(name, token) instanceof TokenCheck.Current current
+                ? Optional.of(current.holder())
+                : Optional.empty();
         return switch (client.holds().revoke(name, token, grace, reason, revoker)) {
             case Revocation.Revoking it -> {
                 Duration left = it.holder().notice().map(Notice::remaining).orElse(Duration.ZERO);
-                yield print(
+                ExitCode shown = print(
                         json(token, "REVOKING").put("holder", LockJson.holder(it.holder())),
                         name + " is revoked; " + LockText.name(it.holder()) + " has " + Durations.text(left)
                                 + " to stop");
+                noteNextRenewal(it.holder(), left);
+                yield shown;
             }
-            case Revocation.Revoked it -> print(json(token, "REVOKED"), name + " is revoked");
+            case Revocation.Revoked it -> {
+                ExitCode shown = print(json(token, "REVOKED"), name + " is revoked");
+                before.ifPresent(holder -> noteNextRenewal(holder, Duration.ZERO));
+                yield shown;
+            }
+
             case Revocation.NotHeld no -> throw notHeld(token, no.holder());
         };
+    }
+
+    /** Says how long the holder can continue without knowing of the revocation, unless the user has allowed for that. */
+    private void noteNextRenewal(Holder holder, Duration left) {
+        boolean isTooShort = left.compareTo(holder.remaining()) < 0;
+        if (!isTooShort && spec.commandLine().getParseResult().hasMatchedOption("--grace")) {
+            return;
+        }
+        // Only a key of a Redis client can be without a lease.
+        if (holder.remaining().compareTo(LONGEST_LEASE) > 0) {
+            Printer.note("the holder has no lease to renew and is not told; only the fencing token stops it");
+            return;
+        }
+        Duration interval = holder.ttl().dividedBy(3);
+        Printer.note("the holder may continue until its next renewal: usually within "
+                + Durations.text(interval.compareTo(holder.remaining()) < 0 ? interval : holder.remaining())
+                + ", and for " + Durations.text(holder.remaining()) + " if it does not renew"
+                + (isTooShort ? "; the next client can get the lock before that" : ""));
     }
 
     /** {@return the arguments that the user has still to add, for a holder with that token} */
@@ -119,6 +151,7 @@ public final class RevokeCommand extends ClientCommand {
                 json(ifToken, "DRY_RUN").put("holder", LockJson.holder(holder)),
                 name + " is locked by " + LockText.holding(holder));
         Printer.note("nothing was changed; add --yes to revoke it, with a grace of " + Durations.text(grace));
+        noteNextRenewal(holder, grace);
         return shown;
     }
 

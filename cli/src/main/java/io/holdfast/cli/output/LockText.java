@@ -5,6 +5,7 @@ import io.holdfast.client.Grant;
 import io.holdfast.client.Holder;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Mode;
+import io.holdfast.client.Notice;
 import io.holdfast.client.Owner;
 import io.holdfast.client.WaitEdge;
 import io.holdfast.client.Waiter;
@@ -226,5 +227,11 @@ public final class LockText {
         return holder.get().terms().mode() instanceof Mode.Permits some
                 ? name + " has too few free permits; " + mode(some) + " are held by " + holding(holder.get())
                 : name + " is locked by " + holding(holder.get());
+    }
+
+    /** {@return who revokes a lock and why, for its holder} */
+    public static String revocation(Notice notice) {
+        return InvisibleCharacters.escape(
+                "revoked" + (notice.by().isEmpty() ? "" : " by " + notice.by()) + ": " + notice.reason());
     }
 }

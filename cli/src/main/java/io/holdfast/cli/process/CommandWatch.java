@@ -2,6 +2,7 @@ package io.holdfast.cli.process;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.process.Supervisor.Event;
 import io.holdfast.cli.process.Supervisor.OnLost;
 import io.holdfast.cli.process.Supervisor.Outcome;
@@ -37,6 +38,10 @@ final class CommandWatch implements AutoCloseable {
     private StopTimes times;
     private long killAt;
     private @Nullable String lost;
+
+    // Whether the command may use the grace period of a revocation to stop. The lease is still renewed meanwhile.
+    private boolean isInGracePeriod;
+    private boolean hasNotice;
 
     private enum Phase {
         RUNNING,
@@ -122,16 +127,20 @@ final class CommandWatch implements AutoCloseable {
     }
 
     private void actOnTime() {
-        if (phase == Phase.RUNNING) {
+        if (phase == Phase.RUNNING || isInGracePeriod) {
             StopTimes now = timesNow();
+            // After the times, which a notice changes, and before the warden gets them.
+            lease.revocation().ifPresent(this::revoking);
             if (!now.equals(times)) {
                 times = now;
                 if (order.onLost() == OnLost.KILL) {
                     warden.lease(times);
                 }
             }
-            if (clock.now() >= times.termAt()) {
-                lose("its lease could not be renewed in time", times.killAt());
+            if (isInGracePeriod) {
+                killAt = times.killAt();
+            } else if (clock.now() >= times.termAt()) {
+                lose(lease.revocation().orElse("its lease could not be renewed in time"), times.killAt());
             }
         }
         if (phase == Phase.TERMINATING && clock.now() >= killAt) {
@@ -141,7 +150,32 @@ final class CommandWatch implements AutoCloseable {
         }
     }
 
+    /** Asks the command to stop at once, so that it has the whole grace period for that. */
+    private void revoking(String reason) {
+        if (hasNotice) {
+            return;
+        }
+        hasNotice = true;
+        String left = Durations.text(Duration.ofNanos(Math.max(0, timesNow().deadline() - clock.now())));
+        if (order.onLost() == OnLost.WARN) {
+            messages.accept(reason + "; the lock ends in " + left + ", and the command continues");
+            return;
+        }
+        terminate(reason, times.killAt());
+        isInGracePeriod = true;
+        messages.accept(reason + "; the command is stopped, and has at most " + left + " to end");
+    }
+
+    private void terminate(String reason, long deadline) {
+        phase = Phase.TERMINATING;
+        lost = reason;
+        killAt = deadline;
+        job.findDescendants();
+        warden.terminate();
+    }
+
     private void lose(String reason, long deadline) {
+        isInGracePeriod = false;
         if (phase == Phase.TERMINATING) {
             killAt = Math.min(killAt, deadline);
         }
@@ -153,11 +187,7 @@ final class CommandWatch implements AutoCloseable {
             messages.accept("lock lost: " + reason + "; the command continues without it");
             return;
         }
-        phase = Phase.TERMINATING;
-        lost = reason;
-        killAt = deadline;
-        job.findDescendants();
-        warden.terminate();
+        terminate(reason, deadline);
         messages.accept("lock lost: " + reason + "; the command is stopped");
     }
 

@@ -36,6 +36,11 @@ public final class Supervisor implements AutoCloseable {
 
         /** {@return when the lease can expire, as a value of {@link System#nanoTime()}; a renewal changes it} */
         long deadlineNanos();
+
+        /** {@return who revokes the lock and why, in words; empty if it is not being revoked} */
+        default Optional<String> revocation() {
+            return Optional.empty();
+        }
     }
 
     /**
@@ -139,7 +144,7 @@ public final class Supervisor implements AutoCloseable {
         }
     }
 
-    /** Reports that the lease was renewed. */
+    /** Reports that the lease was renewed, or is being revoked. */
     public void renewed() {
         events.add(new Event.Renewed());
     }

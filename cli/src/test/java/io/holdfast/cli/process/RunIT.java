@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.cli.FreePort;
 import io.holdfast.cli.output.ExitCode;
+import io.holdfast.client.HeldLock;
+import io.holdfast.client.HoldfastClient;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.MemberConfig;
@@ -99,6 +101,53 @@ final class RunIT {
         assertThat(run.inputReader().readLine()).isEqualTo("quit");
         assertThat(run.inputReader().readLine()).isNull();
         assertThat(run.waitFor()).isEqualTo(9);
+    }
+
+    @Test
+    void a_revoked_command_is_told_why_and_can_clean_up_for_longer_than_its_ttl() throws Exception {
+        Process run =
+                shell("exec " + LAUNCHER + " run revoked --ttl 4s bash -c 'trap \"sleep 5; echo cleaned; exit\" TERM; "
+                        + "echo $HOLDFAST_TOKEN; while :; do sleep 0.05; done' 2>&1");
+        String token = run.inputReader().readLine();
+
+        String said = output(
+                shell(LAUNCHER + " revoke revoked --if-token " + token + " --reason repair --by ops --yes 2>&1"));
+
+        assertThat(said).contains("the holder may continue until its next renewal: usually within 1.3s");
+        assertThat(run.inputReader().lines().toList())
+                .anyMatch(it -> it.contains("revoked by ops: repair; the command is stopped"))
+                .contains("cleaned");
+        assertThat(run.waitFor()).isEqualTo(4);
+    }
+
+    @Test
+    void a_revoked_command_that_ignores_sigterm_has_ended_when_the_next_client_gets_the_lock() throws Exception {
+        Process run = shell("exec " + LAUNCHER
+                + " run stubborn --ttl 9s sh -c 'trap \"\" TERM; echo $HOLDFAST_TOKEN; echo $$; exec sleep 1000'");
+        long token = Long.parseLong(run.inputReader().readLine());
+        long command = Long.parseLong(run.inputReader().readLine());
+
+        try (HoldfastClient client = HoldfastClient.connect(endpoint)) {
+            client.holds().revoke("stubborn", token, Duration.ofSeconds(5), "repair", "");
+            try (HeldLock next = client.tryLock("stubborn", Duration.ofSeconds(60))) {
+                assertThat(next).isNotNull();
+                assertThat(Proc.isAlive(command)).isFalse();
+            }
+        }
+        assertThat(run.waitFor()).isEqualTo(4);
+    }
+
+    @Test
+    void an_elected_leader_without_a_command_ends_at_the_notice() throws Exception {
+        Process elect = shell("exec " + LAUNCHER + " elect elected --value v --ttl 4s -q 2>&1");
+        long token = Long.parseLong(elect.inputReader().readLine());
+
+        try (HoldfastClient client = HoldfastClient.connect(endpoint)) {
+            client.holds().revoke("elected", token, Duration.ofHours(1), "repair", "ops");
+        }
+
+        assertThat(elect.inputReader().readLine()).contains("leadership is lost: revoked by ops: repair");
+        assertThat(elect.waitFor()).isEqualTo(4);
     }
 
     @Test

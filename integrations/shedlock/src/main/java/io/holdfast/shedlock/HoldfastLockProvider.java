@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@code lockAtMostFor} is the lease of the lock, and {@code lockAtLeastFor} is a second lease that starts when the job ends earlier. The cluster measures both. The wall clocks of the hosts have no influence.
  *
- * <p>If no node answers, the job is skipped, and the provider logs a warning.
+ * <p>If no node answers, the job is skipped, and the provider logs a warning. If the lock of a running job
+ * is revoked, the provider notices that within 3 s and interrupts the thread of the job.
  */
 public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HoldfastLockProvider.class);
@@ -94,7 +95,10 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
                     client.release(granted.grant());
                     return Optional.empty();
                 }
-                Run run = new Run(granted.grant().token(), unfinished(INNERMOST_RUN.get()));
+                Run run = new Run(
+                        granted.grant().token(),
+                        RevocationCheck.start(client, granted.grant()),
+                        unfinished(INNERMOST_RUN.get()));
                 INNERMOST_RUN.set(run);
                 held.incrementAndGet();
                 return Optional.of(new JobLock(configuration, granted.grant(), run));
@@ -155,17 +159,20 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
     /** A job that a thread runs. */
     private static final class Run {
         final long token;
+        final RevocationCheck check;
         final @Nullable Run outer;
 
         // Written by the thread that unlocks or extends.
         volatile boolean isFinished;
 
-        Run(long token, @Nullable Run outer) {
+        Run(long token, RevocationCheck check, @Nullable Run outer) {
+            this.check = check;
             this.token = token;
             this.outer = outer;
         }
 
         void finish() {
+            check.stop();
             isFinished = true;
             if (unfinished(INNERMOST_RUN.get()) == null) {
                 INNERMOST_RUN.remove();
@@ -181,6 +188,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
 
         // The client's monotonic clock is only visible as the time that is left of a grant.
         private final Duration remainingAtStart;
+        private final long deadlineAtStartNanos;
 
         JobLock(LockConfiguration configuration, Grant grant, Run run) {
             super(configuration);
@@ -188,10 +196,12 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
             this.grant = grant;
             this.run = run;
             this.remainingAtStart = grant.remaining();
+            this.deadlineAtStartNanos = grant.deadlineNanos();
         }
 
         private Duration age() {
-            return remainingAtStart.minus(grant.remaining());
+            // A notice brings the deadline forward, although no time has passed.
+            return remainingAtStart.minus(grant.remaining()).minusNanos(deadlineAtStartNanos - grant.deadlineNanos());
         }
 
         @Override
@@ -248,6 +258,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
                             OptionalLong.of(grant.token()),
                             Optional.of(lease)));
                     if (result instanceof Renewal.Renewed renewed) {
+                        run.check.extended(renewed.grant());
                         return Optional.of(new JobLock(extended, renewed.grant(), run));
                     }
                     break;

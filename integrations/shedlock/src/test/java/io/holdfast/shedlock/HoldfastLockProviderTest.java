@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -47,6 +48,19 @@ class HoldfastLockProviderTest {
                 // The test has unlocked it.
             }
         }
+    }
+
+    @Test
+    void a_job_whose_lock_is_being_revoked_is_interrupted() throws InterruptedException {
+        SimpleLock lock = take(provider, ofSeconds(3), Duration.ZERO);
+        holdfast.newClient().holds().revoke("job", HoldfastLockProvider.currentToken(), ofSeconds(2), "repair", "");
+
+        assertThatThrownBy(() -> new CountDownLatch(1).await(20, TimeUnit.SECONDS))
+                .isInstanceOf(InterruptedException.class);
+
+        assertThat(isFree(other)).isFalse();
+        lock.unlock();
+        assertThat(isFree(other)).isTrue();
     }
 
     @Test

@@ -1,15 +1,14 @@
 package io.holdfast.spring;
 
-import io.holdfast.client.Holder;
+import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LeaseListener;
-import io.holdfast.client.LockInfo;
 import io.holdfast.client.LockRequest;
+import io.holdfast.client.Owner;
 import io.holdfast.client.Renewal;
 import io.holdfast.client.RenewalTerms;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -77,7 +76,7 @@ public final class HoldfastLockRegistry implements RenewableLockRegistry<Holdfas
      *
      * @param lockKey the name of the lock, which the current thread must hold
      * @throws IllegalMonitorStateException if the current thread does not hold the lock
-     * @throws IllegalStateException if the lock was lost
+     * @throws IllegalStateException if the lock was lost or is being revoked
      * @throws HoldfastException if no leader answers in time
      */
     @Override
@@ -91,23 +90,22 @@ public final class HoldfastLockRegistry implements RenewableLockRegistry<Holdfas
      * @param lockKey the name of the lock, which the current thread must hold
      * @param customTtl 100 ms to 24 h
      * @throws IllegalMonitorStateException if the current thread does not hold the lock
-     * @throws IllegalStateException if the lock was lost
+     * @throws IllegalStateException if the lock was lost or is being revoked
      * @throws HoldfastException if no leader answers in time
      */
     @Override
     public void renewLock(Object lockKey, Duration customTtl) {
-        long token = obtain(lockKey).token();
-        String name = (String) lockKey;
+        // The cluster shows the owner of a lock only to administrators, so it is taken from the grant.
+        Grant grant = obtain(lockKey).grant();
+        String name = grant.name();
+        long token = grant.token();
         try {
-            List<Holder> holders =
-                    client.get(name, false).map(LockInfo::holders).orElse(List.of());
-            for (Holder holder : holders) {
-                if (holder.token() == token
-                        && client.renew(name, holder.owner(), OptionalLong.of(token), Optional.of(customTtl))
-                                instanceof Renewal.Renewed) {
-                    return;
-                }
+            String owner = ((Owner.OneShot) grant.owner()).id();
+            if (client.renew(name, owner, OptionalLong.of(token), Optional.of(customTtl)) instanceof Renewal.Renewed) {
+                HoldfastRegistryLock.requireNoNotice(grant);
+                return;
             }
+
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(name + " is not renewed, because the thread was interrupted", e);

@@ -1,7 +1,9 @@
 package io.holdfast.spring;
 
+import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.HoldfastLock;
+import io.holdfast.client.Notice;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -14,6 +16,9 @@ import org.springframework.integration.support.locks.DistributedLock;
  * A lock of a {@link HoldfastLockRegistry}. It behaves as a {@link HoldfastLock}: reentrant for each thread, fair, and renewed while it is held. Thread safe.
  *
  * <p><b>The lock can be lost while it is held</b>, for example if this process is frozen for longer than the TTL. Then {@link #check} and {@link #unlock} throw {@link HoldfastException.LeaseLost}, and {@link #lostFuture} completes. Only the {@link #token} protects a resource from a late write.
+ *
+ * <p>If the lock is being revoked, {@link #noticeFuture} completes, and the {@code tryLock} methods throw an
+ * {@link IllegalStateException} for the thread that holds it. A leader of Spring Integration then resigns at its next heartbeat.
  */
 public final class HoldfastRegistryLock implements DistributedLock {
     private final Function<Duration, HoldfastLock> byTtl;
@@ -53,11 +58,13 @@ public final class HoldfastRegistryLock implements DistributedLock {
 
     @Override
     public boolean tryLock() {
+        requireNoNotice();
         return counted(lock.tryLock());
     }
 
     @Override
     public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
+        requireNoNotice();
         return counted(lock.tryLock(time, unit));
     }
 
@@ -70,7 +77,26 @@ public final class HoldfastRegistryLock implements DistributedLock {
      */
     @Override
     public boolean tryLock(Duration waitTime, Duration ttl) throws InterruptedException {
+        requireNoNotice();
         return counted(byTtl.apply(ttl).tryLock(waitTime.toNanos(), TimeUnit.NANOSECONDS));
+    }
+
+    private void requireNoNotice() {
+        if (lock.holdCount() > 0) {
+            lock.check();
+            requireNoNotice(grant());
+        }
+    }
+
+    static void requireNoNotice(Grant grant) {
+        grant.notice().ifPresent(notice -> {
+            throw new IllegalStateException(grant.name() + " is being revoked (" + notice.reason() + ") and ends in "
+                    + notice.remaining().toMillis() + " ms; stop the work and unlock it");
+        });
+    }
+
+    Grant grant() {
+        return lock.grants().get(0);
     }
 
     private boolean counted(boolean isLocked) {
@@ -136,5 +162,15 @@ public final class HoldfastRegistryLock implements DistributedLock {
      */
     public CompletableFuture<HoldfastException.LeaseLost> lostFuture() {
         return lock.lostFuture();
+    }
+
+    /**
+     * Returns a future that completes when the lock of the current thread is being revoked. Stop the work and unlock.
+     *
+     * @return a new future
+     * @throws IllegalMonitorStateException if the current thread does not hold the lock
+     */
+    public CompletableFuture<Notice> noticeFuture() {
+        return lock.noticeFuture();
     }
 }

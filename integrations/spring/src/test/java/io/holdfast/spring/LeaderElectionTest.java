@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.Owner;
+import io.holdfast.client.TokenCheck;
 import io.holdfast.testing.RealHoldfast;
 import java.time.Duration;
 import java.util.List;
@@ -99,6 +100,19 @@ class LeaderElectionTest {
 
         await().atMost(Duration.ofSeconds(60))
                 .until(() -> candidate(first).events.stream().anyMatch(OnRevokedEvent.class::isInstance));
+    }
+
+    @Test
+    void a_leader_resigns_at_the_notice_of_a_revocation() throws InterruptedException {
+        awaitLast(first, OnGrantedEvent.class);
+        long token = candidate(first).token;
+
+        client.holds().revoke("reports", token, Duration.ofHours(1), "repair", "ops");
+
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> candidate(first).events.stream().anyMatch(OnRevokedEvent.class::isInstance));
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> !(client.check("reports", token) instanceof TokenCheck.Current));
     }
 
     @Test
