@@ -31,6 +31,8 @@ class FaultRunIT {
         "SEMAPHORE, members snapshots client-kill",
         "LOCK, disk-stall peer-replies",
         "LOCK, disk-stall-kill",
+        "HOLDERS, leader-kill client-cut",
+        "HOLDERS, restore",
         "READ_WRITE, snapshot-replies",
         "LOCK, late-messages",
         // Not both at the same time: a renewal could then fail on each way to the leader, until the lease is over.

@@ -161,8 +161,8 @@ class ClientCasesTest {
         HoldfastClient client = holdfast.newClient();
         HeldLock held = client.locks().hold(LockRequest.of(NAME));
         client.close();
-assertThat(held.lostFuture()).isCompleted();
-while (!held.remaining().isZero()) {
+        assertThat(held.lostFuture()).isCompleted();
+        while (!held.remaining().isZero()) {
             assertThat(other.lock(NAME).tryLock()).isFalse();
             holdfast.clock().advance(ofMillis(100));
         }

@@ -249,7 +249,8 @@ class HoldEndsTest {
         assertThat(granted(client, inSession(session, "a")).isHeld()).isFalse();
     }
 
-    @Test void closing_the_client_reports_each_renewed_lock_and_session_as_lost() throws Exception {
+    @Test
+    void closing_the_client_reports_each_renewed_lock_and_session_as_lost() throws Exception {
         HeldLock lock = client.locks().hold(LockRequest.of("a"), RenewalTerms.PLAIN.interruptingHolder(), told);
         SessionKeepAlive session = session();
 

@@ -14,7 +14,8 @@ import java.util.Set;
 /**
  * No two clients rely on the same lock at the same time, unless both share it or there are enough permits.
  *
- * <p>A client relies on a lock from the answer that granted a lease until its own deadline, or until it releases or gives up the lock. A paused client relies on it until its deadline, too; fencing tokens protect against what it does later.
+ * <p>A client relies on a lock from the answer that granted a lease until its own deadline, or until it releases or gives up the lock. A paused client relies on it until its deadline, too; fencing tokens protect against what it does later. A holder of a lock, set or session that the
+ * client library renews relies on it as long as the library reports it as held.
  */
 public final class MutualExclusion implements Checker {
     @Override
@@ -31,7 +32,8 @@ public final class MutualExclusion implements Checker {
                 .collect(groupingBy(RecordedHold::lock))
                 .values()
                 .forEach(ofOneLock -> compatible(ofOneLock, problems));
-        return new Verdict(name(), holdings.size(), problems);
+        int reported = ReportedHolds.check(history, problems);
+        return new Verdict(name(), holdings.size() + reported, problems);
     }
 
     private static void compatible(List<RecordedHold> ofOneLock, List<String> problems) {

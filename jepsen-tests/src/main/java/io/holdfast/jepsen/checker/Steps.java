@@ -46,7 +46,7 @@ final class Steps {
             case RENEW -> addRenewal(operation);
             case RELEASE -> addRelease(operation);
             case READ -> addRead(operation);
-            case FORGET, WRITE -> {} // the store does not see these
+            case FORGET, RELY, WRITE -> {} // the store does not see these
         }
     }
 

@@ -117,6 +117,9 @@ final class FaultRunCommand implements Callable<ExitCode> {
         if (!unknown.isEmpty()) {
             throw usage("unknown --nemesis " + String.join(", ", unknown) + "; 'list' shows all");
         }
+        if (nemeses.contains(Nemeses.RESTORE) && (nemeses.size() > 1 || !known.equals(List.of(Workload.HOLDERS)))) {
+            throw usage("--nemesis restore loses changes, so it needs --workload holders and no other nemesis");
+        }
         if (time.toSeconds() < 1 || nodes < 1 || nodes > 9 || clients < 1 || clients > 10_000) {
             throw usage("--time must be 1s or more, --nodes 1 to 9, --clients 1 to 10000");
         }

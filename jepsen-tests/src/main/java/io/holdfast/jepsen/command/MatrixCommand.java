@@ -109,7 +109,7 @@ final class MatrixCommand implements Callable<ExitCode> {
                 continue;
             }
             RunSpec run = new RunSpec(
-                    WORKLOADS,
+                    nemeses.get(i).equals(Nemeses.RESTORE) ? List.of(Workload.HOLDERS) : WORKLOADS,
                     List.of(nemeses.get(i)),
                     time.toSeconds(),
                     1 + i,

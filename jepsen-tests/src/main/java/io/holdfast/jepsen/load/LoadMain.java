@@ -110,7 +110,15 @@ public final class LoadMain {
             };
             run(order, recorder -> {
                 List<Consumer<StopSignal>> all = clients(order, callers, recorder);
-                order.tasks()
+                Random seeds = new Random(order.seed());
+                if (order.tasks().stream().anyMatch(task -> task.workload() == Workload.HOLDERS)) {
+                    LoadPlan plan = Workload.HOLDERS.plan(order.seed(), order.clients(), order.allClients());
+                    for (int i = 1; i <= plan.clients(); i++) {
+                        all.add(new HolderClient(
+                                order.name() + ".holders." + i, plan, library, recorder, new Random(seeds.nextLong())));
+                    }
+                }
+                callingTasks(order)
                         .forEach(task -> all.add(
                                 new RenewingClient(order.name(), task.workload().prefix(), library, recorder)));
                 return all;
@@ -136,7 +144,7 @@ public final class LoadMain {
     private static List<Consumer<StopSignal>> clients(Order order, Callers callers, Recorder recorder) {
         Random seeds = new Random(order.seed());
         List<Consumer<StopSignal>> all = new ArrayList<>();
-        for (Task task : order.tasks()) {
+        for (Task task : callingTasks(order)) {
             LoadPlan plan = task.workload().plan(seeds.nextLong(), order.clients(), order.allClients());
             List<LockCaller> ofTask = IntStream.range(0, plan.clients())
                     .mapToObj(i -> callers.create(task.workload(), i))
@@ -154,5 +162,12 @@ public final class LoadMain {
             }
         }
         return all;
+    }
+
+    /** {@return the tasks whose clients record their calls} */
+    private static List<Task> callingTasks(Order order) {
+        return order.tasks().stream()
+                .filter(task -> task.workload() != Workload.HOLDERS)
+                .toList();
     }
 }

@@ -46,14 +46,20 @@ public enum Workload {
             2,
             RecordedMode.EXCLUSIVE),
     /** Pauses that are longer than a lease. */
-    LONG_PAUSE("numbers in memory, leases of 10 s, and clients that pause for 10 to 20 s", 4, RecordedMode.EXCLUSIVE);
+    LONG_PAUSE("numbers in memory, leases of 10 s, and clients that pause for 10 to 20 s", 4, RecordedMode.EXCLUSIVE),
+
+    /** Holders that rely on the client library. */
+    HOLDERS(
+            "locks, sets and sessions that the Java client renews, and that are revoked and handed off",
+            4,
+            RecordedMode.EXCLUSIVE);
 
     /** Short, so that leases expire during the run, but long enough for a renewal during an election. */
     private static final Duration TTL = Duration.ofSeconds(2);
 
     private static final Duration LONG_TTL = Duration.ofSeconds(10);
 
-    /** The start of the names of all locks of all workloads. */
+    /** The start of the names of all locks whose calls are recorded, so that their events can be compared with them. */
     public static final String LOCKS = "faults/";
 
     private static final Duration ERA = Duration.ofSeconds(15);
@@ -69,6 +75,11 @@ public enum Workload {
         this.description = description;
         this.locks = locks;
         this.modes = List.of(modes);
+    }
+
+    /** {@return the TTL of its leases} */
+    public Duration ttl() {
+        return this == LONG_PAUSE ? LONG_TTL : TTL;
     }
 
     /** {@return its name in the command line} */
@@ -93,7 +104,7 @@ public enum Workload {
 
     /** {@return the start of the names of all its locks} */
     public String prefix() {
-        return LOCKS + title() + "/";
+        return (this == HOLDERS ? "" : LOCKS) + title() + "/";
     }
 
     /**
@@ -110,7 +121,7 @@ public enum Workload {
                 clients,
                 IntStream.rangeClosed(1, names).mapToObj(i -> prefix() + i).toList(),
                 modes,
-                this == LONG_PAUSE ? LONG_TTL : TTL,
+                ttl(),
                 this == ELECTION,
                 this == LONG_PAUSE ? ERA.multipliedBy(10) : ERA);
     }

@@ -15,6 +15,9 @@ public final class Nemeses {
     /** Needs nodes of the {@linkplain io.holdfast.jepsen.process.NodeProcess#OLD_VERSION old version}. */
     public static final String UPGRADE = "upgrade";
 
+    /** Loses acknowledged changes and stops all nodes, so it runs alone, and only with the workload {@code holders}. */
+    public static final String RESTORE = "restore";
+
     /** The start of the names of all disk faults. Nodes may log errors about a bad disk. */
     public static final String DISK = "disk-";
 
@@ -130,6 +133,12 @@ public final class Nemeses {
                 MessageFaults.crossClusters(),
                 6,
                 10);
+        add(
+                RESTORE,
+                "the cluster is restored from a backup while its clients run (only with --workload holders)",
+                new RestoreFault(),
+                1,
+                2);
     }
 
     private Nemeses() {}

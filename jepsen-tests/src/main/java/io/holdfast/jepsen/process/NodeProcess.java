@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -110,6 +111,26 @@ public final class NodeProcess extends ManagedProcess {
             throw new IllegalStateException(id() + " is still running");
         }
         RealCluster.delete(data());
+    }
+
+    /** Replaces its data by a backup, with the command of the product. It must not be running. */
+    public void restore(Path backup) {
+        wipe();
+        List<String> line = new ArrayList<>(command.subList(0, command.lastIndexOf("server")));
+        line.addAll(List.of("restore", backup.toString(), "--config", config().toString(), "--force-new-epoch"));
+        Path output = folder.resolve("restore.log");
+        try {
+            Process restore = new ProcessBuilder(line)
+                    .directory(folder.toFile())
+                    .redirectErrorStream(true)
+                    .redirectOutput(output.toFile())
+                    .start();
+            if (restore.onExit().join().exitValue() != 0) {
+                throw new IllegalStateException("cannot restore " + id() + ": " + Files.readString(output));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot restore " + id(), e);
+        }
     }
 
     /** {@return the exit code, once it has ended by itself} */

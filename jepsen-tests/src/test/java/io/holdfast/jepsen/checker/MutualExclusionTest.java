@@ -2,11 +2,42 @@ package io.holdfast.jepsen.checker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.jepsen.history.Action;
 import io.holdfast.jepsen.history.Answer;
+import io.holdfast.jepsen.history.Operation;
+import io.holdfast.jepsen.history.RecordedCall;
+import io.holdfast.jepsen.history.RecordedMode;
+import io.holdfast.jepsen.history.RunHistory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class MutualExclusionTest {
     private final MutualExclusion checker = new MutualExclusion();
+
+    @Test
+    void a_set_or_session_must_not_be_reported_as_held_while_another_holder_has_its_lock() {
+        List<Operation> session = List.of(reported(1, "session", 10, 0), reported(2, "session", 10, 500));
+
+        assertThat(problemsWith(session, reported(3, "set", 20, 510))).isEmpty();
+        assertThat(problemsWith(session, reported(3, "set", 20, 400)))
+                .singleElement()
+                .asString()
+                .contains("the session of", "the set of");
+    }
+
+    private List<String> problemsWith(List<Operation> earlier, Operation next) {
+        List<Operation> all = new ArrayList<>(earlier);
+        all.add(next);
+        return checker.check(new RunHistory(all)).problems();
+    }
+
+    private static Operation reported(long id, String kind, long token, long millis) {
+        RecordedCall call = new RecordedCall("holder-" + token, Action.RELY, "a", RecordedMode.EXCLUSIVE, token);
+        return new Operation(
+                id, call, millis * 1_000_000, millis * 1_000_000 + 1, Answer.YES, Optional.empty(), List.of(), kind);
+    }
 
     @Test
     void sequential_holds_are_correct() {
