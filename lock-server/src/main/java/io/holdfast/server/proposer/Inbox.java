@@ -12,11 +12,15 @@ import org.jspecify.annotations.Nullable;
  * The operations that wait for the next log entry, in the order of their arrival. Renewals come first, so that holders keep their leases under overload. Not thread safe.
  */
 final class Inbox {
+    /** Above this size of all waiting commands, only renewals are accepted, up to twice as much. */
+    static final long MAX_BYTES = 16 << 20;
+
     private final ProposerConfig config;
     private final Deque<PendingOperation> renewals = new ArrayDeque<>();
     private final Deque<PendingOperation> others = new ArrayDeque<>();
     private final KeyspaceQueue onKeyspaces = new KeyspaceQueue();
     private final BatchDelay delay = new BatchDelay();
+    private long waitingBytes;
     private long batchBytes;
     private boolean isKeyspacesTurn;
 
@@ -34,6 +38,16 @@ final class Inbox {
 
     /** Adds an operation, unless the queue is full. Renewals and keyspace commands have their own queues. */
     boolean offer(PendingOperation pending) {
+        boolean isAdded = waitingBytes < (isRenewal(pending) ? 2 * MAX_BYTES : MAX_BYTES) && addIfThereIsRoom(pending);
+        waitingBytes += isAdded ? bytes(pending) : 0;
+        return isAdded;
+    }
+
+    private static int bytes(@Nullable PendingOperation pending) {
+        return pending instanceof PendingOperation.Write write ? write.bytes() : 0;
+    }
+
+    private boolean addIfThereIsRoom(PendingOperation pending) {
         if (pending instanceof PendingOperation.Write write && write.command() instanceof Command.OnKeyspace) {
             boolean hasRoom = onKeyspaces.size() < config.maxQueuedCommands();
             if (hasRoom) {
@@ -92,6 +106,7 @@ final class Inbox {
 
     /** See {@link KeyspaceQueue#entryApplied}. */
     void entryApplied(List<PendingOperation.Write> deferred, Predicate<Command.OnKeyspace> isFromHolder) {
+        deferred.forEach(write -> waitingBytes += write.bytes());
         onKeyspaces.entryApplied(deferred, isFromHolder);
     }
 
@@ -101,17 +116,19 @@ final class Inbox {
         onKeyspaces.drainTo(all);
         renewals.clear();
         others.clear();
+        waitingBytes = 0;
         return all;
     }
 
     private boolean addIfItFits(@Nullable PendingOperation next, List<PendingOperation> batch) {
-        int size = next instanceof PendingOperation.Write write ? write.bytes() : 0;
+        int size = bytes(next);
         boolean fits = batch.size() < config.maxEntryCommands() && batchBytes + size <= config.maxEntryBytes();
         if (next == null || (!fits && !batch.isEmpty())) {
             return false;
         }
         batch.add(next);
         batchBytes += size;
+        waitingBytes -= size;
         return true;
     }
 

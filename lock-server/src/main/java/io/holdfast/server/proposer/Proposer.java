@@ -20,6 +20,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -38,6 +39,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
     private static final String NO_MAJORITY = "this node is the leader, but no majority answers";
 
+    private static final long MAX_READ_NANOS = Duration.ofMillis(20).toNanos();
+
     private final ProposerConfig config;
     private final EntryLog log;
     private final Replica replica;
@@ -46,6 +49,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private final Executor answers;
     private final WaitingAcquires waiting;
     private final Thread thread;
+    private final AtomicLong undeliveredReadNanos = new AtomicLong();
 
     // The feature level never falls, so an old value refuses too many commands at most.
     private volatile Level level = new Level(1, 0, 0);
@@ -184,7 +188,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             if (refusal == null && !inbox.offer(pending)) {
                 refusal = new NoAnswerException(
                         Why.OVERLOADED,
-                        "queue full: " + config.maxQueuedCommands() + " commands are waiting; try again later");
+                        "queue full: " + config.maxQueuedCommands() + " commands or " + (Inbox.MAX_BYTES >> 20)
+                                + " MiB are waiting; try again later");
             } else if (inFlight == null && inbox.isReady()) {
                 wake(); // otherwise the end of the entry in flight wakes the thread
             }
@@ -409,7 +414,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         Iterator<Outcome> outcomes = applied.outcomes().iterator();
         for (PendingOperation pending : batch) {
             switch (pending) {
-                case PendingOperation.Read<?> read -> deliveries.add(read.answerFrom(table));
+                case PendingOperation.Read<?> read -> deliveries.add(answerOrPostpone(read, table));
                 case PendingOperation.Write write -> {
                     Answer<Outcome> answer = new Answer<>(outcomes.next(), table.appliedIndex(), table.clockNanos());
                     if (answer.value() instanceof Outcome.Queued && write.canWait()) {
@@ -420,6 +425,24 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                 }
             }
         }
+    }
+
+    /**
+     * Runs a read, unless the results that are not delivered yet have taken too long. It then waits for the next entry.
+     * This bounds the time for which reads stop the log, and the memory of their results (invariant I8).
+     */
+    private Runnable answerOrPostpone(PendingOperation.Read<?> read, LockTable table) {
+        if (undeliveredReadNanos.get() >= MAX_READ_NANOS) {
+            return () -> enqueue(read);
+        }
+        long start = nanoTime.getAsLong();
+        Runnable delivery = read.answerFrom(table);
+        long took = nanoTime.getAsLong() - start;
+        undeliveredReadNanos.addAndGet(took);
+        return () -> {
+            undeliveredReadNanos.addAndGet(-took);
+            delivery.run();
+        };
     }
 
     @Override

@@ -86,6 +86,11 @@ final class Bench implements EntryLog, Replica {
         settle();
     }
 
+    /** Time passes while the caller works. */
+    void work(Duration duration) {
+        now += duration.toNanos();
+    }
+
     /** The proposer runs until it has nothing to do. */
     long settle() {
         long wait = proposer.step();

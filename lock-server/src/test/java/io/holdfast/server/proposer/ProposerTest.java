@@ -5,15 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.LoggedEvent;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LockName;
 import io.holdfast.server.proposer.EntryLog.Fate;
 import io.holdfast.server.proposer.NoAnswerException.Why;
+import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ProposerTest {
@@ -75,6 +79,44 @@ class ProposerTest {
         assertThat(bench.lastEntry().commands().get(0)).isInstanceOf(Command.RenewHold.class);
         bench.commit();
         assertThat(renewal.join().value()).isInstanceOf(Outcome.Renewed.class);
+    }
+
+    @Test
+    void expensive_reads_are_spread_over_several_entries() {
+        List<CompletableFuture<Answer<Long>>> reads = Stream.generate(() -> bench.proposer
+                        .read(table -> {
+                            bench.work(Duration.ofMillis(15));
+                            return table.appliedIndex();
+                        })
+                        .toCompletableFuture())
+                .limit(3)
+                .toList();
+
+        bench.settle();
+        bench.commit();
+        assertThat(reads).extracting(CompletableFuture::isDone).containsExactly(true, true, false);
+
+        bench.pass(Duration.ofMillis(100));
+        bench.commit();
+        assertThat(reads.getLast()).isDone();
+    }
+
+    @Test
+    void large_commands_fill_the_queue_by_their_bytes_and_renewals_still_enter() {
+        Bench roomy = new Bench(new ProposerConfig(TTL, TTL, Duration.ZERO, TTL, 2_048, 1 << 20, 65_536));
+        roomy.lead();
+        roomy.send(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        roomy.settle();
+        roomy.commit();
+        Command large = new Command.OnKeyspace("redis", "x".repeat(100_000));
+
+        long accepted = Stream.generate(() -> roomy.submit(large))
+                .limit(400)
+                .filter(it -> !it.isDone())
+                .count();
+
+        assertThat(accepted).isBetween(160L, 170L);
+        assertThat(roomy.submit(roomy.renew("a", "A"))).isNotDone();
     }
 
     @Test
