@@ -35,6 +35,7 @@ class FaultRunIT {
         "HOLDERS, restore",
         "READ_WRITE, snapshot-replies",
         "LOCK, late-messages",
+        "REDIS_MIXED, permissions-restart",
         // Not both at the same time: a renewal could then fail on each way to the leader, until the lease is over.
         "FENCED, silent-nodes",
         "FENCED, silent-clients",

@@ -9,6 +9,7 @@ import io.holdfast.jepsen.evidence.FinalState.NodeState;
 import io.holdfast.jepsen.history.Action;
 import io.holdfast.jepsen.history.Answer;
 import io.holdfast.jepsen.history.Operation;
+import io.holdfast.jepsen.nemesis.InjectedFault;
 import io.holdfast.jepsen.nemesis.Nemeses;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /**
  * A rule whose violations are already in the evidence and only have to be listed.
@@ -52,6 +54,12 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
     static final Checker SOUND_NODES = new ClusterRule(
             "sound-nodes", evidence -> evidence.after().replicas().size(), ClusterRule::complaints);
 
+    /** Nobody without permission is served. */
+    static final Checker PERMISSIONS = seenBy("permissions", Nemeses.PERMISSIONS);
+
+    /** A store refuses new locks before its nodes run out of memory, and continues to renew, release and read. */
+    static final Checker BOUNDED_STORE = seenBy("bounded-store", Nemeses.FULL_STORE);
+
     /** Each fault took effect. A run whose faults disturbed nobody proves nothing. */
     static final Checker FAULTS_TOOK_EFFECT =
             new ClusterRule("faults-took-effect", evidence -> evidence.faults().size(), ClusterRule::withoutEffect);
@@ -64,6 +72,18 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
     @Override
     public Verdict check(Evidence evidence) {
         return new Verdict(name, count.applyAsInt(evidence), problems.apply(evidence));
+    }
+
+    /** {@return a rule that one nemesis checks while its fault is present} */
+    private static Checker seenBy(String name, String nemesis) {
+        Function<Evidence, Stream<InjectedFault>> faults = evidence ->
+                evidence.faults().stream().filter(fault -> fault.nemesis().equals(nemesis));
+        return new ClusterRule(
+                name,
+                evidence -> (int) faults.apply(evidence).count(),
+                evidence -> faults.apply(evidence)
+                        .flatMap(fault -> fault.violations().stream())
+                        .toList());
     }
 
     private static int locks(Evidence evidence) {

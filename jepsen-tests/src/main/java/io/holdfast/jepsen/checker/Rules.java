@@ -30,6 +30,8 @@ public final class Rules {
                             new Availability(),
                             ClusterRule.CATCH_UP,
                             new KeptLeases(),
+                            ClusterRule.PERMISSIONS,
+                            ClusterRule.BOUNDED_STORE,
                             ClusterRule.SOUND_NODES,
                             ClusterRule.FAULTS_TOOK_EFFECT))
             .toList();

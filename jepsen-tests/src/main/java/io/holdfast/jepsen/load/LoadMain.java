@@ -6,6 +6,7 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.jepsen.history.Journal;
 import io.holdfast.jepsen.history.Recorder;
 import io.holdfast.jepsen.resource.Resource;
+import io.holdfast.jepsen.wire.HarnessToken;
 import io.holdfast.jepsen.wire.WireConnection;
 import io.lettuce.core.RedisClient;
 import java.io.IOException;
@@ -96,8 +97,10 @@ public final class LoadMain {
         List<WireConnection> nodes =
                 order.endpoints().stream().map(WireConnection::new).toList();
         Path journal = Path.of(order.journal());
-        try (HoldfastClient library =
-                        HoldfastClient.builder().endpoints(order.endpoints()).build();
+        try (HoldfastClient library = HoldfastClient.builder()
+                        .accessToken(HarnessToken.VALUE)
+                        .endpoints(order.endpoints())
+                        .build();
                 EventLog events = new EventLog(library, journal.resolveSibling("events-" + journal.getFileName()))) {
             events.watch(Workload.LOCKS);
             Callers callers = (workload, i) -> {

@@ -2,6 +2,7 @@ package io.holdfast.jepsen.load;
 
 import io.holdfast.jepsen.history.Answer;
 import io.holdfast.jepsen.history.RecordedLease;
+import io.holdfast.jepsen.wire.HarnessToken;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisConnectionException;
@@ -161,7 +162,7 @@ final class RedisCaller implements LockCaller {
     private Result call(Function<RedisCommands<String, String>, Result> call) {
         try {
             if (connection == null) {
-                connection = client.connect(nodes.get(node));
+                connection = connect(nodes.get(node));
             }
         } catch (RedisConnectionException e) {
             useNextNode();
@@ -175,6 +176,20 @@ final class RedisCaller implements LockCaller {
         } catch (RedisException e) {
             useNextNode();
             return Result.ended(Answer.UNKNOWN, e.toString());
+        }
+    }
+
+    /** Sends the access token only if the node asks for it, because a node without principals refuses it. */
+    private StatefulRedisConnection<String, String> connect(RedisURI address) {
+        try {
+            return client.connect(address);
+        } catch (RedisConnectionException e) {
+            if (!String.valueOf(e.getCause()).contains("NOAUTH")) {
+                throw e;
+            }
+            return client.connect(RedisURI.builder(address)
+                    .withPassword(HarnessToken.VALUE.toCharArray())
+                    .build());
         }
     }
 

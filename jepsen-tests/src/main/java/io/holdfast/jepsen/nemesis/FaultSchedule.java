@@ -79,7 +79,13 @@ public final class FaultSchedule {
             String effect = fault.end().get();
             present.remove(timing.nemesis());
             lastRepairNanos = System.nanoTime();
-            ended.add(new InjectedFault(timing.nemesis(), fault.what(), from, lastRepairNanos - originNanos, effect));
+            ended.add(new InjectedFault(
+                    timing.nemesis(),
+                    fault.what(),
+                    from,
+                    lastRepairNanos - originNanos,
+                    effect,
+                    List.copyOf(fault.violations())));
             progress.accept("");
         }));
     }

@@ -1,5 +1,8 @@
 package io.holdfast.jepsen.nemesis;
 
+import java.util.List;
+import java.util.Objects;
+
 /**
  * A fault that happened during a run.
  *
@@ -8,8 +11,20 @@ package io.holdfast.jepsen.nemesis;
  * @param fromNanos when it began, in ns since the start of the history
  * @param untilNanos when it was repaired
  * @param effect what shows that it took effect; empty if nothing does
+ * @param violations what the nemesis itself has seen the cluster do wrong
  */
-public record InjectedFault(String nemesis, String what, long fromNanos, long untilNanos, String effect) {
+public record InjectedFault(
+        String nemesis, String what, long fromNanos, long untilNanos, String effect, List<String> violations) {
+    /** Copies the list. The records of older runs have none. */
+    public InjectedFault {
+        violations = List.copyOf(Objects.requireNonNullElse(violations, List.of()));
+    }
+
+    /** Creates a fault without violations. */
+    public InjectedFault(String nemesis, String what, long fromNanos, long untilNanos, String effect) {
+        this(nemesis, what, fromNanos, untilNanos, effect, List.of());
+    }
+
     /** {@return whether this fault was present at some time between two others} */
     public boolean overlaps(long from, long until) {
         return fromNanos <= until && untilNanos >= from;

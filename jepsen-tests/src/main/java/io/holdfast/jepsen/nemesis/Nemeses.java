@@ -18,6 +18,12 @@ public final class Nemeses {
     /** Loses acknowledged changes and stops all nodes, so it runs alone, and only with the workload {@code holders}. */
     public static final String RESTORE = "restore";
 
+    /** Needs a cluster that {@linkplain PermissionFaults#requireCredentials requires credentials}. */
+    public static final String PERMISSIONS = "permissions-restart";
+
+    /** New locks are refused meanwhile. */
+    public static final String FULL_STORE = "full-store";
+
     /** The start of the names of all disk faults. Nodes may log errors about a bad disk. */
     public static final String DISK = "disk-";
 
@@ -139,6 +145,18 @@ public final class Nemeses {
                 new RestoreFault(),
                 1,
                 2);
+        add(
+                PERMISSIONS,
+                "permissions are on; all nodes are killed and return one by one, while clients without permission try",
+                PermissionFaults.restartAll(),
+                4,
+                8);
+        add(
+                FULL_STORE,
+                "the store is filled to its memory limit, and a node is killed and returns",
+                StoreFaults.fill(),
+                1,
+                4);
     }
 
     private Nemeses() {}

@@ -17,6 +17,7 @@ import io.holdfast.jepsen.nemesis.FaultTargets;
 import io.holdfast.jepsen.nemesis.FaultTiming;
 import io.holdfast.jepsen.nemesis.InjectedFault;
 import io.holdfast.jepsen.nemesis.Nemeses;
+import io.holdfast.jepsen.nemesis.PermissionFaults;
 import io.holdfast.jepsen.network.ClockedNetwork;
 import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.network.NetworkHost;
@@ -26,6 +27,7 @@ import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.process.SmallDisk;
 import io.holdfast.jepsen.spec.TraceCheck;
+import io.holdfast.jepsen.wire.HarnessToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,8 +120,10 @@ public final class FaultRun {
         try (ProtectedResources resources = new ProtectedResources(spec.workloads());
                 RealCluster cluster =
                         RealCluster.start(folder.resolve("disk/cluster"), spec.nodes(), nodeJava, settings(), network);
-                HoldfastClient operator =
-                        HoldfastClient.builder().endpoints(endpoints(cluster)).build()) {
+                HoldfastClient operator = HoldfastClient.builder()
+                        .accessToken(HarnessToken.VALUE)
+                        .endpoints(endpoints(cluster))
+                        .build()) {
             try {
                 evidence.write(run(network, cluster, operator, resources, evidence));
                 cluster.copyLogs(folder);
@@ -140,6 +144,9 @@ public final class FaultRun {
             ProtectedResources resources,
             EvidenceFolder evidence)
             throws IOException, InterruptedException {
+        if (spec.nemeses().contains(Nemeses.PERMISSIONS)) {
+            PermissionFaults.requireCredentials(cluster);
+        }
         long origin = System.nanoTime();
         List<FaultTiming> plan = FaultTiming.plan(spec.nemeses(), Duration.ofSeconds(spec.seconds()), spec.seed());
         List<NetworkHost> hosts = IntStream.rangeClosed(1, spec.clientHosts())

@@ -31,9 +31,20 @@ public final class WireConnection implements AutoCloseable {
      * @param endpoint host:port for clients
      */
     public WireConnection(String endpoint) {
+        this(endpoint, Optional.of(HarnessToken.VALUE));
+    }
+
+    /**
+     * Does the same with another access token, or with none.
+     *
+     * @param endpoint host:port for clients
+     * @param token the access token
+     */
+    public WireConnection(String endpoint, Optional<String> token) {
         channel = ManagedChannelBuilder.forTarget("dns:///" + endpoint)
                 .usePlaintext()
                 .disableRetry()
+                .intercept(token.map(HarnessToken::sending).stream().toList())
                 .build();
     }
 
