@@ -625,8 +625,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             isInputClosed = true;
             if (isBusy) {
                 endWaitIfInputIsClosed();
-            } else {
+            } else if (hasSentRequest || isClosing) {
                 closeAfterWriting();
+            } else {
+                client.close(); // a write would wait for a TLS handshake
             }
         }
     }

@@ -49,7 +49,9 @@ final class Inbox {
 
     private boolean addIfThereIsRoom(PendingOperation pending) {
         if (pending instanceof PendingOperation.Write write && write.command() instanceof Command.OnKeyspace) {
-            boolean hasRoom = onKeyspaces.size() < config.maxQueuedCommands();
+            // Clients with long pipelines must not keep out the renewal or release of another client.
+            boolean hasRoom = onKeyspaces.size()
+                    < (onKeyspaces.isOnlyOneOfItsClient(write) ? 2L : 1L) * config.maxQueuedCommands();
             if (hasRoom) {
                 onKeyspaces.add(write);
             }

@@ -45,6 +45,11 @@ final class KeyspaceQueue {
         return size;
     }
 
+    /** {@return whether no other command of the same client waits} */
+    boolean isOnlyOneOfItsClient(PendingOperation.Write write) {
+        return !holders.containsKey(write.client()) && !others.containsKey(write.client());
+    }
+
     void add(PendingOperation.Write write) {
         ClientCommands client = holders.get(write.client());
         if (client == null) {

@@ -105,4 +105,14 @@ class DeferredCommandsTest {
 
         assertThat(Bench.failureOf(deferred).why()).isEqualTo(NoAnswerException.Why.NOT_LEADER);
     }
+
+    @Test
+    void a_client_that_fills_the_queue_does_not_keep_another_one_out() {
+        flood("A", 10_000);
+
+        assertThat(Bench.failureOf(send("A", "PING")).why()).isEqualTo(NoAnswerException.Why.OVERLOADED);
+        var release = send("B", "DEL", "v");
+        commitUntil(release);
+        assertThat(reply(release)).isEqualTo(":1");
+    }
 }

@@ -352,9 +352,9 @@ public final class Keyspace {
                 found.kind() == RedisCommand.Kind.SCRIPT
                         ? command.size()
                         : RequestLimits.argumentWork(command, bytesPerAccessCheck));
-        if (found.needsMemory()) {
-            budget.chargeMemory(RequestLimits.argumentBytes(command));
-        }
+        long mostGrowth = found.needsMemory() ? RequestLimits.argumentBytes(command) : 0;
+        budget.chargeMemory(mostGrowth);
+        long heapBefore = keyHeapBytes;
         isChanging = found.kind() == RedisCommand.Kind.WRITE || found.kind() == RedisCommand.Kind.GROW;
         try {
             return found.handler().run(this, command);
@@ -362,6 +362,7 @@ public final class Keyspace {
             return e.reply();
         } finally {
             settleChanges();
+            budget.releaseMemory(mostGrowth - Math.clamp(keyHeapBytes - heapBefore, 0, mostGrowth));
         }
     }
 

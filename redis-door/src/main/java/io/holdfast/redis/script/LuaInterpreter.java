@@ -33,6 +33,9 @@ final class LuaInterpreter {
     /** The bytes of a value in a table or a list of results, without the characters of a string. */
     static final int VALUE_BYTES = 32;
 
+    /** The size of a region of the default heap. */
+    private static final long REGION_BYTES = 1 << 20;
+
     /** The bytes that a script allocates between two measurements of what it still holds. */
     private static final long MEASURE_AFTER = 8L << 20;
 
@@ -101,8 +104,15 @@ final class LuaInterpreter {
 
     /** Charges memory that the script is going to allocate. Costs no steps. */
     void allocate(long bytes) {
-        budget.chargeMemory(bytes);
-        heldBytes += bytes;
+        budget.chargeMemory(inHeap(bytes));
+        heldBytes += inHeap(bytes);
+    }
+
+    /** The collector gives whole regions to an array of more than half a region. */
+    private static long inHeap(long bytes) {
+        return bytes < REGION_BYTES / 2 - VALUE_BYTES
+                ? bytes
+                : Math.ceilDiv(bytes + VALUE_BYTES, REGION_BYTES) * REGION_BYTES;
     }
 
     /** Charges the comparison of a value with another one, as in a lookup. */
@@ -149,7 +159,7 @@ final class LuaInterpreter {
         if (value instanceof LuaTable table && table.mark(measurements)) {
             tables.add(table);
         }
-        return value instanceof String text ? VALUE_BYTES + text.length() : 0;
+        return value instanceof String text ? VALUE_BYTES + inHeap(text.length()) : 0;
     }
 
     private Flow run(Statement statement) {

@@ -265,7 +265,8 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             Runnable end = () -> {
                 account.add(-replyBytes);
                 commandBytes -= bytes;
-                if (problem != null) {
+                // A closed connection must not collect the replies to its remaining commands.
+                if (problem != null || !context().channel().isActive()) {
                     close();
                     return;
                 }
