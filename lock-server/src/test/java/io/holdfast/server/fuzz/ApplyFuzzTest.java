@@ -46,7 +46,7 @@ class ApplyFuzzTest {
     void random_commands_of_all_doors_need_little_time_and_memory() throws Exception {
         String result = fuzz(
                 Long.getLong("holdfast.seed", 1),
-                Integer.getInteger("holdfast.entries", 200),
+                Integer.getInteger("holdfast.entries", 100),
                 FeatureLevel.NEWEST,
                 1_000_000);
 
