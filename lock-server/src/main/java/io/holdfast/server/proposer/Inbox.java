@@ -15,6 +15,8 @@ final class Inbox {
     /** Above this size of all waiting commands, only renewals are accepted, up to twice as much. */
     static final long MAX_BYTES = 16 << 20;
 
+    private static final int MAX_RENEWAL_BYTES = 8 << 10;
+
     private final ProposerConfig config;
     private final Deque<PendingOperation> renewals = new ArrayDeque<>();
     private final Deque<PendingOperation> others = new ArrayDeque<>();
@@ -38,9 +40,18 @@ final class Inbox {
 
     /** Adds an operation, unless the queue is full. Renewals and keyspace commands have their own queues. */
     boolean offer(PendingOperation pending) {
-        boolean isAdded = waitingBytes < (isRenewal(pending) ? 2 * MAX_BYTES : MAX_BYTES) && addIfThereIsRoom(pending);
+        boolean isAdded = waitingBytes < (isRenewal(pending) || canBeRenewal(pending) ? 2 * MAX_BYTES : MAX_BYTES)
+                && addIfThereIsRoom(pending);
         waitingBytes += isAdded ? bytes(pending) : 0;
         return isAdded;
+    }
+
+    /** The short command of a client that has no other one waiting. Long pipelines must not keep it out. */
+    private boolean canBeRenewal(PendingOperation pending) {
+        return pending instanceof PendingOperation.Write write
+                && write.command() instanceof Command.OnKeyspace
+                && write.bytes() <= MAX_RENEWAL_BYTES
+                && onKeyspaces.isOnlyOneOfItsClient(write);
     }
 
     private static int bytes(@Nullable PendingOperation pending) {
@@ -49,9 +60,7 @@ final class Inbox {
 
     private boolean addIfThereIsRoom(PendingOperation pending) {
         if (pending instanceof PendingOperation.Write write && write.command() instanceof Command.OnKeyspace) {
-            // Clients with long pipelines must not keep out the renewal or release of another client.
-            boolean hasRoom = onKeyspaces.size()
-                    < (onKeyspaces.isOnlyOneOfItsClient(write) ? 2L : 1L) * config.maxQueuedCommands();
+            boolean hasRoom = onKeyspaces.size() < (canBeRenewal(write) ? 2L : 1L) * config.maxQueuedCommands();
             if (hasRoom) {
                 onKeyspaces.add(write);
             }

@@ -115,4 +115,16 @@ class DeferredCommandsTest {
         commitUntil(release);
         assertThat(reply(release)).isEqualTo(":1");
     }
+
+    @Test
+    void large_commands_of_one_client_do_not_keep_another_one_out() {
+        for (int i = 0; i < 20; i++) {
+            var unused = send("A", "ECHO", "x".repeat(1_000_000));
+        }
+
+        assertThat(Bench.failureOf(send("A", "PING")).why()).isEqualTo(NoAnswerException.Why.OVERLOADED);
+        var release = send("B", "DEL", "v");
+        commitUntil(release);
+        assertThat(reply(release)).isEqualTo(":1");
+    }
 }

@@ -2,8 +2,7 @@ package io.holdfast.redis.keyspace;
 
 import io.holdfast.redis.value.RedisNumbers;
 import java.util.List;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
 
 /**
  * Recognizes renewals and releases, which are exempt from rate limits and have priority under overload. The Redis
@@ -48,10 +47,8 @@ public final class HolderCommands {
 
     /**
      * Tells whether a command names a key together with its owner: the value of a string, or a field of a hash.
-     *
-     * @param values returns the value of a key; null if there is none
      */
-    static boolean namesOwner(List<String> command, Function<String, @Nullable StoredValue> values) {
+    static boolean namesOwner(List<String> command, Map<String, StoredKey> keys) {
         String name = CommandTable.lowerCase(command.getFirst());
         boolean isScript = name.equals("eval") || name.equals("evalsha");
         // SET NX and SETNX can only acquire.
@@ -62,7 +59,8 @@ public final class HolderCommands {
             return false;
         }
         List<String> others = command.subList(key + 1, command.size());
-        return switch (values.apply(command.get(key))) {
+        StoredKey stored = keys.get(command.get(key));
+        return switch (stored == null ? null : stored.value) {
             case StoredValue.Text text -> others.contains(text.value());
             case StoredValue.Hash hash -> others.stream().anyMatch(hash.fields::containsKey);
             case null, default -> false;

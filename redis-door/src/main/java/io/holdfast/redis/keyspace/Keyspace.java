@@ -215,11 +215,7 @@ public final class Keyspace {
     /** {@return whether a command looks like the renewal or release of a lock by its holder} */
     boolean isFromHolder(List<String> request) {
         List<String> command = KeyAccess.removeFrom(request);
-        return HolderCommands.renewsOrReleases(command)
-                || HolderCommands.namesOwner(command, name -> {
-                    StoredKey key = keys.get(name);
-                    return key == null ? null : key.value;
-                });
+        return HolderCommands.renewsOrReleases(command) || HolderCommands.namesOwner(command, keys);
     }
 
     private boolean hasBudgets() {
@@ -479,8 +475,7 @@ public final class Keyspace {
 
     /** Ids are secrets. Below feature level 5, scripts see them, because a script can store what it reads. */
     private String shownOwner(String name, KeyHolds.OtherHold other) {
-        boolean isShown = access.equals(KeyAccess.ALL) || (inScript && !hasStrictKeys());
-        if (isShown) {
+        if (access.equals(KeyAccess.ALL) || (inScript && !hasStrictKeys())) {
             return other.owner();
         }
         budget.chargeWork(WORK_PER_CHANGE);
