@@ -13,7 +13,9 @@ import java.util.function.Function;
 /**
  * The calls that can take long, as futures. Thread safe.
  *
- * <p>Each call uses a thread of {@link ClientBuilder#executor} until it ends. If a future is cancelled, the client gives up the place in the queue, or releases the lock if it was just granted and no other request of the session has it. A future fails with the {@link HoldfastException} itself.
+ * <p>Each call uses a thread of {@link ClientBuilder#executor} until it ends. If a future is cancelled, the client
+ * gives up the place in the queue, or releases the lock if it was just granted and no other request of the session has
+ * it. A future fails with the {@link HoldfastException} itself.
  */
 public final class AsyncCalls {
 

@@ -30,7 +30,9 @@ public final class EventStream implements Watch.Source<LockEvent> {
     private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(20).toNanos();
     private static final long MAX_PAUSE_NANOS = Duration.ofMillis(500).toNanos();
 
-    /** Versions without cluster ids skip twice as many log indexes at a restore. With their nodes, only this shows it. */
+    /**
+     * Versions without cluster ids skip twice as many log indexes at a restore. With their nodes, only this shows it.
+     */
     private static final long RESTORE_GAP = 1L << 33;
 
     private final Router router;

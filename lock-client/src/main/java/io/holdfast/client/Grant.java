@@ -99,9 +99,10 @@ public final class Grant {
     /**
      * Tells whether this process may still rely on the lock. Needs no network.
      *
-     * @return false after the deadline, after a loss, and from the moment at which this client sends a release, hand-off or
-     *     conversion of the lock or closes its session. If the cluster refuses such a call, true again. Also false
-     * if this machine seems to have been suspended since the last renewal, because its monotonic clock may have stood still
+     * @return false after the deadline, after a loss, and from the moment at which this client sends a release,
+     *     hand-off or conversion of the lock or closes its session. If the cluster refuses such a call, true again.
+     *     Also false if this machine seems to have been suspended since the last renewal, because its monotonic clock
+     *     may have stood still
      */
     public boolean isHeld() {
         return local.isHeld(lease);

@@ -76,7 +76,10 @@ public final class HeldLock implements AutoCloseable {
         return grants.get(0).local().until(deadlineNanos());
     }
 
-    /** {@return the time until which this process may rely on the lock, in terms of {@link System#nanoTime()}. Each renewal extends it, and a revocation can bring it forward} */
+    /**
+     * {@return the time until which this process may rely on the lock, in terms of {@link System#nanoTime()}. Each
+     * renewal extends it, and a revocation can bring it forward}
+     */
     public long deadlineNanos() {
         return grants.stream()
                 .mapToLong(Grant::deadlineNanos)

@@ -274,7 +274,9 @@ public abstract sealed class HoldfastException extends RuntimeException {
             this.isRestore = isRestore;
         }
 
-        /** {@return whether the cluster was restored or replaced during the watch, so that earlier events may be undone} */
+        /**
+         * {@return whether the cluster was restored or replaced during the watch, so that earlier events may be undone}
+         */
         public boolean isRestore() {
             return isRestore;
         }

@@ -220,7 +220,8 @@ public final class HoldfastLock implements Lock {
     }
 
     /**
-     * Returns a future that completes when the lock of the current thread is being revoked; see {@link KeepAlive#noticeFuture}.
+     * Returns a future that completes when the lock of the current thread is being revoked; see {@link
+     * KeepAlive#noticeFuture}.
      *
      * @return a new future
      * @throws IllegalMonitorStateException if the current thread does not hold the lock

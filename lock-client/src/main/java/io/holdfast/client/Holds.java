@@ -62,8 +62,8 @@ public final class Holds {
     /**
      * Makes an exclusive hold shared. Clients that wait for a shared lock get it at once.
      *
-     * @param grant the hold. It ends with this call, unless the cluster refuses. Close its {@link KeepAlive} first, which
-     *     otherwise reports a loss, and start another one for the new grant
+     * @param grant the hold. It ends with this call, unless the cluster refuses. Close its {@link KeepAlive} first,
+     *     which otherwise reports a loss, and start another one for the new grant
      * @return the new grant, or why not
      * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted; the hold may be converted nevertheless

@@ -15,7 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews one lock or a set of locks after a third of its TTL, and retries if a renewal fails. Reports the loss at the deadline of the grant, whatever the network does. Thread safe.
+ * Renews one lock or a set of locks after a third of its TTL, and retries if a renewal fails. Reports the loss at the
+ * deadline of the grant, whatever the network does. Thread safe.
  *
  * <p>All locks of a client are renewed on one thread, over one stream. After {@link #close}, no renewal is sent and no thread is interrupted.
  */

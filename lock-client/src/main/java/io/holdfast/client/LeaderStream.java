@@ -11,7 +11,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Returns the leaders of an election, starting with the present one. Reports each change, as long as a node still has the event; otherwise, and after a restore, continues with the present leader. For one thread at a time. */
+/**
+ * Returns the leaders of an election, starting with the present one. Reports each change, as long as a node still has
+ * the event; otherwise, and after a restore, continues with the present leader. For one thread at a time.
+ */
 public final class LeaderStream implements Watch.Source<Optional<Leader>> {
     private final Router router;
     private final ClientClock clock;

@@ -20,7 +20,8 @@ public interface LeaseListener {
     default void atRisk(Grant grant, Duration remaining) {}
 
     /**
-     * Called once when the lock is being revoked, usually by an administrator. Stop the work and release the lock: renewals do not prevent its end, and the deadline is the end of the grace period at the latest.
+     * Called once when the lock is being revoked, usually by an administrator. Stop the work and release the lock:
+     * renewals do not prevent its end, and the deadline is the end of the grace period at the latest.
      *
      * @param grant the grant
      * @param notice why, and how much time is left

@@ -4,7 +4,10 @@ package io.holdfast.client;
 public enum Loss {
     /** The lock could not be renewed before its deadline, because no node answered in time or the client was closed. */
     NOT_RENEWED,
-    /** The hold has ended in the cluster: it expired, was revoked, handed over, converted or released, or the cluster was restored. */
+    /**
+     * The hold has ended in the cluster: it expired, was revoked, handed over, converted or released, or the cluster
+     * was restored.
+     */
     NOT_HELD,
     /** The cluster refuses to renew the lock. */
     REFUSED,

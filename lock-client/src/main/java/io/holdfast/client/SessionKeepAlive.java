@@ -55,7 +55,10 @@ public final class SessionKeepAlive implements AutoCloseable {
         return keeper.isValid();
     }
 
-    /** {@return the time until which this process may rely on the session, in terms of {@link System#nanoTime()}. Each renewal extends it, and the revocation of a lock can bring it forward} */
+    /**
+     * {@return the time until which this process may rely on the session, in terms of {@link System#nanoTime()}. Each
+     * renewal extends it, and the revocation of a lock can bring it forward}
+     */
     public long deadlineNanos() {
         return keeper.deadlineNanos();
     }

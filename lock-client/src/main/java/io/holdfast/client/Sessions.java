@@ -172,7 +172,8 @@ public final class Sessions {
     }
 
     /**
-     * Closes a session. Its locks are released, and it leaves all queues. A {@link SessionKeepAlive} that is still open reports the loss.
+     * Closes a session. Its locks are released, and it leaves all queues. A {@link SessionKeepAlive} that is still open
+     * reports the loss.
      *
      * @param id the session, 32 hexadecimal digits
      * @throws HoldfastException.NoSuchSession if the session does not exist

@@ -156,8 +156,8 @@ public final class InMemoryHoldfast implements AutoCloseable {
     }
 
     /**
-     * Replaces the cluster by one that is restored from a backup. Later changes are lost, and all new tokens are greater
-     * than the old ones. The clients keep running, and notice the restore at their next call or renewal.
+     * Replaces the cluster by one that is restored from a backup. Later changes are lost, and all new tokens are
+     * greater than the old ones. The clients keep running, and notice the restore at their next call or renewal.
      *
      * @param backup the state to continue with
      */

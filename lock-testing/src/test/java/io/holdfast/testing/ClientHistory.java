@@ -37,7 +37,8 @@ import java.util.concurrent.TimeUnit;
  * Two applications use every operation of the real client on a few locks, while operators revoke and restore, threads
  * are interrupted, futures are cancelled, calls overlap, and messages are slow or lost. One seed determines everything.
  *
- * <p>Everything runs on the thread of the test. A call overlaps another one by starting while that waits for its response.
+ * <p>Everything runs on the thread of the test. A call overlaps another one by starting while that waits for its
+ * response.
  */
 final class ClientHistory {
     private static final int STEPS = 16;

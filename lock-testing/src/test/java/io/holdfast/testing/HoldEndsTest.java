@@ -17,6 +17,8 @@ import io.holdfast.client.LeaderStream;
 import io.holdfast.client.LeaseListener;
 import io.holdfast.client.LockEvent;
 import io.holdfast.client.LockRequest;
+import io.holdfast.client.LockSetAcquisition;
+import io.holdfast.client.LockSetGrant;
 import io.holdfast.client.LockSetRequest;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Owner;
@@ -164,6 +166,18 @@ class HoldEndsTest {
         assertThat(shared.isHeld()).isTrue();
         holdfast.advance(ofSeconds(30));
         assertThat(told.all).containsExactly("this client has handed it off", "this client has closed the session");
+    }
+
+    @Test
+    void a_hand_off_of_one_grant_of_a_set_leaves_the_others_to_their_own_renewal() throws Exception {
+        LockSetGrant set = ((LockSetAcquisition.Granted) client.acquireAll(LockSetRequest.of("a", "b"))).grant();
+        set.grants().forEach(grant -> client.keepAlive(grant, told));
+
+        var unused = client.holds().handOff("a", set.owner(), OptionalLong.empty(), Owner.random(), ofSeconds(5), "");
+        holdfast.advance(ofSeconds(30));
+
+        assertThat(set.grants()).extracting(Grant::isHeld).containsExactly(false, true);
+        assertThat(told.all).containsExactly("this client has handed it off");
     }
 
     @Test

@@ -100,7 +100,9 @@ public final class ReleaseCommand extends ClientCommand {
         return release(client, ownerOfToken(client));
     }
 
-    /** {@return the owner that holds a lock with the token, for nodes of older versions, which need it for a release} */
+    /**
+     * {@return the owner that holds a lock with the token, for nodes of older versions, which need it for a release}
+     */
     private Owner ownerOfToken(HoldfastClient client) throws InterruptedException {
         // A token belongs to one hold, which never changes its owner. So the release ends this hold or none.
         for (String name : names) {

@@ -108,7 +108,9 @@ public final class RevokeCommand extends ClientCommand {
         };
     }
 
-    /** Says how long the holder can continue without knowing of the revocation, unless the user has allowed for that. */
+    /**
+     * Says how long the holder can continue without knowing of the revocation, unless the user has allowed for that.
+     */
     private void noteNextRenewal(Holder holder, Duration left) {
         boolean isTooShort = left.compareTo(holder.remaining()) < 0;
         if (!isTooShort && spec.commandLine().getParseResult().hasMatchedOption("--grace")) {

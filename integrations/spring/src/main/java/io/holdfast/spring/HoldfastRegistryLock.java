@@ -18,7 +18,8 @@ import org.springframework.integration.support.locks.DistributedLock;
  * <p><b>The lock can be lost while it is held</b>, for example if this process is frozen for longer than the TTL. Then {@link #check} and {@link #unlock} throw {@link HoldfastException.LeaseLost}, and {@link #lostFuture} completes. Only the {@link #token} protects a resource from a late write.
  *
  * <p>If the lock is being revoked, {@link #noticeFuture} completes, and the {@code tryLock} methods throw an
- * {@link IllegalStateException} for the thread that holds it. A leader of Spring Integration then resigns at its next heartbeat.
+ * {@link IllegalStateException} for the thread that holds it. A leader of Spring Integration then resigns at its next
+ * heartbeat.
  */
 public final class HoldfastRegistryLock implements DistributedLock {
     private final Function<Duration, HoldfastLock> byTtl;

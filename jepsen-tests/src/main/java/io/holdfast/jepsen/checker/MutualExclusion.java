@@ -14,8 +14,10 @@ import java.util.Set;
 /**
  * No two clients rely on the same lock at the same time, unless both share it or there are enough permits.
  *
- * <p>A client relies on a lock from the answer that granted a lease until its own deadline, or until it releases or gives up the lock. A paused client relies on it until its deadline, too; fencing tokens protect against what it does later. A holder of a lock, set or session that the
- * client library renews relies on it as long as the library reports it as held.
+ * <p>A client relies on a lock from the answer that granted a lease until its own deadline, or until it releases or
+ * gives up the lock. A paused client relies on it until its deadline, too; fencing tokens protect against what it does
+ * later. A holder of a lock, set or session that the client library renews relies on it as long as the library reports
+ * it as held.
  */
 public final class MutualExclusion implements Checker {
     @Override

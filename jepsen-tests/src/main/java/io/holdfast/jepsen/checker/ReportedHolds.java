@@ -15,7 +15,10 @@ import java.util.TreeMap;
 final class ReportedHolds {
     private ReportedHolds() {}
 
-    /** The time in which a hold was certainly reported as held: from the end of its first check to the start of its last. */
+    /**
+     * The time in which a hold was certainly reported as held: from the end of its first check to the start of its
+     * last.
+     */
     private record Period(Operation first, Operation last) {
         long fromNanos() {
             return first.completedNanos();

@@ -12,7 +12,9 @@ public enum Action {
     FORGET,
     /** Reads who holds a lock; not a stale read. */
     READ,
-    /** Asks the client library whether a lock is still held, as one lock, in a set or by a session. This is not a call. */
+    /**
+     * Asks the client library whether a lock is still held, as one lock, in a set or by a session. This is not a call.
+     */
     RELY,
 
     /** Writes to what the lock protects, perhaps long after the hold has ended. */

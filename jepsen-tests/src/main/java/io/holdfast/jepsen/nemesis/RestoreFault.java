@@ -12,7 +12,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/** Destroys the cluster, and restores it at the same addresses from a backup that lacks its last seconds. Clients keep running. */
+/**
+ * Destroys the cluster, and restores it at the same addresses from a backup that lacks its last seconds. Clients keep
+ * running.
+ */
 final class RestoreFault implements Nemesis {
     private static final Duration BACKUP_AGE = Duration.ofSeconds(2);
 

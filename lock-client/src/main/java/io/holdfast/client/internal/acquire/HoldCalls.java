@@ -13,7 +13,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Sends the calls that create or end holds, so that the {@link HoldRegistry} knows them at every moment. Thread safe. */
+/**
+ * Sends the calls that create or end holds, so that the {@link HoldRegistry} knows them at every moment. Thread safe.
+ */
 public final class HoldCalls {
     private final Router router;
     private final RequestTags tags;

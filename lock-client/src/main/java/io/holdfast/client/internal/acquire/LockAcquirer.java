@@ -44,7 +44,9 @@ import java.util.function.Consumer;
 /**
  * Acquires one lock, or several locks as a set. Thread safe.
  *
- * <p>A waiting client keeps its place in the queue by repeating its request. Each repetition renews the lease of the place, and the deadline of a grant counts from the request that brought it. If the caller is interrupted or the time is over, the client gives up its place, and releases the lock if it was granted meanwhile to this request alone.
+ * <p>A waiting client keeps its place in the queue by repeating its request. Each repetition renews the lease of the
+ * place, and the deadline of a grant counts from the request that brought it. If the caller is interrupted or the time
+ * is over, the client gives up its place, and releases the lock if it was granted meanwhile to this request alone.
  */
 public final class LockAcquirer {
     /** A node answers after this time at the latest, so that the client notices a frozen node. */
@@ -318,7 +320,10 @@ public final class LockAcquirer {
             }
         }
 
-        /** Gives up the place, or the locks unless another request of the session has them too. Interrupts do not stop this. */
+        /**
+         * Gives up the place, or the locks unless another request of the session has them too. Interrupts do not stop
+         * this.
+         */
         private void abandon() {
             try {
                 Uninterruptibly.run(() -> {

@@ -16,7 +16,8 @@ import java.util.function.Consumer;
  * Thread safe.
  *
  * <p>Another id at one address can mean a restore, or an address that leads to the wrong node. The client must follow
- * the first and not the second. So it changes only if its cluster no longer answers and the other one has taken its place.
+ * the first and not the second. So it changes only if its cluster no longer answers and the other one has taken its
+ * place.
  */
 final class ClusterSelection {
     /** If the cluster has been absent for this time, any other one at its addresses replaces it. */

@@ -25,7 +25,8 @@ public final class RequestTags {
     }
 
     /**
-     * Runs a request with a new tag. If the cluster refuses it because of its lease time, and no earlier attempt can have had an effect, it is sent again with the present lease time.
+     * Runs a request with a new tag. If the cluster refuses it because of its lease time, and no earlier attempt can
+     * have had an effect, it is sent again with the present lease time.
      *
      * @param givenId an id from the caller, with which another process may repeat the request
      * @param patience how long to search for a node that reports the lease time

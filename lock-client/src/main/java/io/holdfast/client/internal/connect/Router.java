@@ -437,7 +437,9 @@ public final class Router implements AutoCloseable {
         }
     }
 
-    /** Asks all known addresses for their status, and changes to another cluster if that has replaced the present one. */
+    /**
+     * Asks all known addresses for their status, and changes to another cluster if that has replaced the present one.
+     */
     private void survey() {
         if (isClosed || clock.nanoTime() - surveyedAt < SURVEY_PAUSE_NANOS || !isSurveying.compareAndSet(false, true)) {
             return;

@@ -14,7 +14,9 @@ public record HoldEnd(LocalHold hold, Kind kind, Loss reason, String why) {
         /** The holder released it through its grant. That is not a loss. */
         RELEASED,
 
-        /** Another call of this client ended it: a hand-off, a conversion, a release by name, or closing its session. */
+        /**
+         * Another call of this client ended it: a hand-off, a conversion, a release by name, or closing its session.
+         */
         GIVEN_UP,
 
         /** The client was closed. The cluster keeps the hold until its lease expires. */

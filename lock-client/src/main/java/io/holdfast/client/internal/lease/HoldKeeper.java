@@ -165,12 +165,16 @@ public final class HoldKeeper {
     // ---- for the registry
 
     boolean isEndedBy(LocalHold hold, HoldEnd how) {
-        return hold == first
-                || switch (how.kind()) {
-                    case RELEASED -> false;
-                    case GIVEN_UP -> needsAll;
-                    case CLIENT_CLOSED, LOST -> true;
-                };
+        return hold == first || isSharedByAll(how);
+    }
+
+    /** {@return whether all its holds end if one of them ends in this way} */
+    boolean isSharedByAll(HoldEnd how) {
+        return switch (how.kind()) {
+            case RELEASED -> false;
+            case GIVEN_UP -> needsAll;
+            case CLIENT_CLOSED, LOST -> true;
+        };
     }
 
     void ended(HoldEnd how) {

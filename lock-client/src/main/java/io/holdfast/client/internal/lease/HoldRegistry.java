@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Knows all holds and sessions of a client, and is the only place that ends one (invariant I10). Thread safe.
  *
  * <p>Every reason leads to {@link #endLocked}, which ends a hold once, ends the other locks of its set or session with
- * it, and tells each {@link HoldKeeper} once. Calls announce themselves before they are sent, as an {@link Obtaining} or
- * a {@link Giving}, because their responses can be lost or can overtake each other.
+ * it, and tells each {@link HoldKeeper} once. Calls announce themselves before they are sent, as an {@link Obtaining}
+ * or a {@link Giving}, because their responses can be lost or can overtake each other.
  *
  * <p>The monitor of this object guards all state. Keepers are called after it is left.
  */
@@ -125,8 +125,8 @@ public final class HoldRegistry {
     private void endLocked(HoldKeeper keeper, HoldEnd end) {
         keeper.end = end;
         reports.add(() -> keeper.ended(end));
-        // The other locks of a set stay valid until their deadline if the holder only releases one of them.
-        if (end.kind() != Kind.RELEASED) {
+        // If the holder gives up one lock of a set on purpose, the others stay valid until their deadline.
+        if (keeper.isSharedByAll(end)) {
             endLocked(keeper.first, end);
             othersLocked(keeper).forEach(other -> endLocked(other, end));
         }
@@ -372,7 +372,9 @@ public final class HoldRegistry {
             }
         }
 
-        /** {@return earlier requests that could still arrive and end the new hold; the caller must cancel them first} */
+        /**
+         * {@return earlier requests that could still arrive and end the new hold; the caller must cancel them first}
+         */
         public List<Giving> unsettled() {
             synchronized (HoldRegistry.this) {
                 return stateOf(owner).giving.stream()
@@ -491,7 +493,9 @@ public final class HoldRegistry {
             return isUnknown && clock.nanoTime() - unknownSinceNanos > IN_TRANSIT_NANOS;
         }
 
-        /** Reports that the call has ended the holds that it names, as far as their tokens are not greater than this. */
+        /**
+         * Reports that the call has ended the holds that it names, as far as their tokens are not greater than this.
+         */
         public void endedUpTo(long greatest) {
             finish(() -> endHolds(greatest));
         }

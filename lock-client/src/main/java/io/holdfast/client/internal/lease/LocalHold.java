@@ -22,7 +22,10 @@ public final class LocalHold {
     final long token;
     final String clusterId;
 
-    /** The lease of the first grant. For the lock of a session it is that of all grants, and a renewal extends it only if the cluster still has this lock. */
+    /**
+     * The lease of the first grant. For the lock of a session it is that of all grants, and a renewal extends it only
+     * if the cluster still has this lock.
+     */
     final LocalLease lease;
 
     volatile @Nullable HoldEnd end;

@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A client follows a restore, but not an address that leads to another cluster. Its cluster has the nodes a, b and c. */
+/**
+ * A client follows a restore, but not an address that leads to another cluster. Its cluster has the nodes a, b and c.
+ */
 class ClusterSelectionTest {
     private static final GetNodeStatusResponse OWN = status("own", "a", "b", "c");
     private static final GetNodeStatusResponse RESTORED = status("restored", "a", "b", "c");
