@@ -138,15 +138,21 @@ final class RunIT {
     }
 
     @Test
-    void an_elected_leader_without_a_command_ends_at_the_notice() throws Exception {
-        Process elect = shell("exec " + LAUNCHER + " elect elected --value v --ttl 4s -q 2>&1");
-        long token = Long.parseLong(elect.inputReader().readLine());
+    void a_revoked_leader_without_a_command_ends_at_the_notice() throws Exception {
+        Process elect = shell("exec " + LAUNCHER + " elect elected --value v --ttl 4s 2>&1");
+        assertThat(elect.inputReader().readLine()).contains("elected");
 
         try (HoldfastClient client = HoldfastClient.connect(endpoint)) {
+            long token = client.get("elected", false)
+                    .orElseThrow()
+                    .holders()
+                    .getFirst()
+                    .token();
             client.holds().revoke("elected", token, Duration.ofHours(1), "repair", "ops");
         }
 
-        assertThat(elect.inputReader().readLine()).contains("leadership is lost: revoked by ops: repair");
+        assertThat(elect.inputReader().lines().toList())
+                .anyMatch(it -> it.contains("leadership is lost: revoked by ops: repair"));
         assertThat(elect.waitFor()).isEqualTo(4);
     }
 
