@@ -239,7 +239,11 @@ final class ClientHistory {
                     note("interrupt", app);
                     caller.interrupt();
                 });
-            case 1 -> soon(() -> perform(any(steps), random.nextInt(4) == 0 ? any(apps) : app));
+            case 1 ->
+                soon(() -> {
+                    check.disturbed(app); // its first call returns only after the second one
+                    perform(any(steps), random.nextInt(4) == 0 ? any(apps) : app);
+                });
             default -> () -> {};
         };
         perform(any(steps), app);
@@ -486,6 +490,9 @@ final class ClientHistory {
                 .filter(it -> it.owner() instanceof Owner.OneShot && it.isHeld())
                 .ifPresent(grant -> {
                     Claim.Reports reports = new Claim.Reports();
+                    if (grant.remaining().toMillis() < 500) {
+                        check.disturbed(app); // the first renewal can come too late
+                    }
                     KeepAlive renewal = app.client.keepAlive(grant, terms(app, reports), reports);
                     Claim claim = new Claim("renewed grant", app, grant::isHeld, grant::deadlineNanos, grant.ttl());
                     claim.parts.add(part(app, grant));
