@@ -70,6 +70,11 @@ public final class ClusterSurvey {
                 .toList();
         if (!late.isEmpty()) {
             answers.putAll(ask(late, endpoint -> router.statusOf(endpoint, true, SLOW_LIMIT)));
+            // These answers may have named more members. Without them the cluster would seem complete.
+            List<String> named = router.endpoints().stream()
+                    .filter(endpoint -> !answers.containsKey(endpoint))
+                    .toList();
+            answers.putAll(ask(named, endpoint -> router.statusOf(endpoint, true, SLOW_LIMIT)));
         }
         for (int round = 1; round < MAX_ROUNDS && !isComparable(answers); round++) {
             clock.sleep(ROUND_PAUSE_NANOS);

@@ -1,0 +1,59 @@
+package io.holdfast.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.okhttp.OkHttpServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.GetNodeStatusRequest;
+import io.holdfast.v1.GetNodeStatusResponse;
+import io.holdfast.v1.Member;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+class ClusterStatusTest {
+    /** One server plays both members. Its first answer with a digest is late. */
+    private static final class BusyNode extends ClusterServiceGrpc.ClusterServiceImplBase {
+        private final AtomicBoolean isFirst = new AtomicBoolean(true);
+        private volatile int port;
+
+        @Override
+        public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> out) {
+            if (!request.getDigest() || isFirst.getAndSet(false)) {
+                out.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
+                return;
+            }
+            out.onNext(GetNodeStatusResponse.newBuilder()
+                    .setNodeId("n1")
+                    .setLeaderId("n1")
+                    .addMembers(Member.newBuilder().setNodeId("n1").setEndpoint("127.0.0.1:" + port))
+                    .addMembers(Member.newBuilder().setNodeId("n2").setEndpoint("localhost:" + port))
+                    .build());
+            out.onCompleted();
+        }
+    }
+
+    @Test
+    void members_that_only_a_late_answer_names_are_asked_too() throws Exception {
+        BusyNode node = new BusyNode();
+        Server server = OkHttpServerBuilder.forPort(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), InsecureServerCredentials.create())
+                .addService(node)
+                .build()
+                .start();
+        node.port = server.getPort();
+        try (HoldfastClient client = HoldfastClient.builder()
+                .endpoints(List.of("127.0.0.1:" + node.port))
+                .build()) {
+            assertThat(client.clusterStatus().nodes()).hasSize(2);
+        } finally {
+            server.shutdownNow();
+        }
+    }
+}
