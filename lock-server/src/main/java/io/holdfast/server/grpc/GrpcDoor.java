@@ -18,13 +18,13 @@ import io.holdfast.server.grpc.access.DoorSecurity;
 import io.holdfast.server.grpc.access.PortCounts;
 import io.holdfast.server.grpc.leader.Cluster;
 import io.holdfast.server.grpc.leader.LeaderRouter;
+import io.holdfast.server.grpc.leader.NodeSupport;
 import io.holdfast.server.grpc.leader.PeerForwarder;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.redis.RedisEndpoint;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ClusterServiceGrpc;
-import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.InspectServiceGrpc;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.SessionServiceGrpc;
@@ -242,13 +242,15 @@ public final class GrpcDoor {
     }
 
     /**
-     * Asks another node for its state.
+     * Asks another node what it can do.
      *
      * @param member the node
-     * @return the state; fails if the node does not answer within a second
+     * @return the answer; fails if the node does not answer within a second
      */
-    public CompletionStage<GetNodeStatusResponse> statusOf(Cluster.Member member) {
-        return peers.status(member);
+    public CompletionStage<NodeSupport> supportOf(Cluster.Member member) {
+        // Versions without the field know only the first level.
+        return peers.status(member)
+                .thenApply(it -> new NodeSupport(Math.max(1, it.getFeatureLevelKnown()), it.getHeapMib()));
     }
 
     /**

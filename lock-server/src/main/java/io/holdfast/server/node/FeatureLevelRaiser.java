@@ -5,8 +5,8 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limit;
 import io.holdfast.server.grpc.leader.Cluster;
+import io.holdfast.server.grpc.leader.NodeSupport;
 import io.holdfast.server.proposer.ReplicatedStore;
-import io.holdfast.v1.GetNodeStatusResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,29 +28,12 @@ final class FeatureLevelRaiser {
     private static final long PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final String nodeId;
-    private final Support own;
+    private final NodeSupport own;
     private final Cluster cluster;
     private final ReplicatedStore store;
-    private final Function<Cluster.Member, CompletionStage<Support>> supportOf;
+    private final Function<Cluster.Member, CompletionStage<NodeSupport>> supportOf;
     private final LongSupplier nanoTime;
     private long nextNanos;
-
-    /**
-     * What a node, or each of several nodes, can do.
-     *
-     * @param level the highest feature level that it knows and permits
-     * @param heapMib its maximum heap
-     */
-    record Support(int level, long heapMib) {
-        static Support of(GetNodeStatusResponse status) {
-            // Versions without this field know only the first level.
-            return new Support(Math.max(1, status.getFeatureLevelKnown()), status.getHeapMib());
-        }
-
-        Support and(Support other) {
-            return new Support(Math.min(level, other.level), Math.min(heapMib, other.heapMib));
-        }
-    }
 
     /**
      * Creates an object that does nothing until {@link #poll} is called.
@@ -60,10 +43,10 @@ final class FeatureLevelRaiser {
      */
     FeatureLevelRaiser(
             String nodeId,
-            Support own,
+            NodeSupport own,
             Cluster cluster,
             ReplicatedStore store,
-            Function<Cluster.Member, CompletionStage<Support>> supportOf,
+            Function<Cluster.Member, CompletionStage<NodeSupport>> supportOf,
             LongSupplier nanoTime) {
         this.nodeId = nodeId;
         this.own = own;
@@ -88,10 +71,10 @@ final class FeatureLevelRaiser {
     }
 
     private void ask(int level, List<Cluster.Member> members) {
-        CompletableFuture<Support> lowest = CompletableFuture.completedFuture(own);
+        CompletableFuture<NodeSupport> lowest = CompletableFuture.completedFuture(own);
         for (Cluster.Member member : members) {
             if (!member.id().equals(nodeId)) {
-                lowest = lowest.thenCombine(supportOf.apply(member), Support::and);
+                lowest = lowest.thenCombine(supportOf.apply(member), NodeSupport::and);
             }
         }
         var unused = lowest.whenComplete((known, failure) -> {
@@ -104,7 +87,7 @@ final class FeatureLevelRaiser {
         });
     }
 
-    private void raise(Support all) {
+    private void raise(NodeSupport all) {
         int level = all.level();
         int fitting = StoreMemory.limitFor(all.heapMib());
         int storeMib = level >= FeatureLevel.STORE_BYTES && fitting > Limit.STORE_MIB.usual() ? fitting : 0;

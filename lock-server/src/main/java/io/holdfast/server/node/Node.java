@@ -11,6 +11,7 @@ import io.holdfast.server.grpc.access.ClientLimits;
 import io.holdfast.server.grpc.access.DoorSecurity;
 import io.holdfast.server.grpc.convert.WatchEncoder;
 import io.holdfast.server.grpc.leader.Cluster;
+import io.holdfast.server.grpc.leader.NodeSupport;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.http.HttpDoor;
@@ -146,10 +147,10 @@ public final class Node implements AutoCloseable {
                 security);
         levels = new FeatureLevelRaiser(
                 config.node(),
-                new FeatureLevelRaiser.Support(config.get(ConfigKeys.MAX_FEATURE_LEVEL), StoreMemory.heapMib()),
+                new NodeSupport(config.get(ConfigKeys.MAX_FEATURE_LEVEL), StoreMemory.heapMib()),
                 cluster,
                 proposer,
-                member -> door.statusOf(member).thenApply(FeatureLevelRaiser.Support::of),
+                door::supportOf,
                 System::nanoTime);
     }
 

@@ -8,7 +8,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
 import io.holdfast.server.grpc.leader.Cluster;
-import io.holdfast.server.node.FeatureLevelRaiser.Support;
+import io.holdfast.server.grpc.leader.NodeSupport;
 import io.holdfast.server.proposer.ReplicatedStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ class FeatureLevelRaiserTest {
     private boolean isLeading = true;
     private long nanos;
     private final FeatureLevelRaiser levels =
-            new FeatureLevelRaiser("n1", new Support(2, 512), new Seen(), store, this::ask, () -> nanos);
+            new FeatureLevelRaiser("n1", new NodeSupport(2, 512), new Seen(), store, this::ask, () -> nanos);
 
     @BeforeEach
     void all_members_support_the_newest_level() {
@@ -88,7 +88,7 @@ class FeatureLevelRaiserTest {
     @Test
     void a_node_that_holds_the_level_back_does_not_raise_it() {
         FeatureLevelRaiser held =
-                new FeatureLevelRaiser("n1", new Support(1, 512), new Seen(), store, this::ask, () -> nanos);
+                new FeatureLevelRaiser("n1", new NodeSupport(1, 512), new Seen(), store, this::ask, () -> nanos);
 
         held.poll();
 
@@ -154,7 +154,7 @@ class FeatureLevelRaiserTest {
     @Test
     void the_first_memory_limit_fits_the_smallest_heap() {
         FeatureLevelRaiser large =
-                new FeatureLevelRaiser("n1", new Support(5, 4_096), new Seen(), store, this::ask, () -> nanos);
+                new FeatureLevelRaiser("n1", new NodeSupport(5, 4_096), new Seen(), store, this::ask, () -> nanos);
         knows(N2, 5);
         knows(N3, 5);
 
@@ -163,10 +163,10 @@ class FeatureLevelRaiserTest {
         assertThat(store.submitted).containsExactly(new Command.RaiseFeatureLevel(5, 928));
     }
 
-    private CompletionStage<Support> ask(Cluster.Member member) {
+    private CompletionStage<NodeSupport> ask(Cluster.Member member) {
         asked.add(member);
         return Objects.requireNonNull(known.get(member))
-                .thenApply(level -> new Support(level, member.equals(N2) ? 2_048 : 8_192));
+                .thenApply(level -> new NodeSupport(level, member.equals(N2) ? 2_048 : 8_192));
     }
 
     private void knows(Cluster.Member member, int level) {

@@ -187,10 +187,10 @@ class LeaderRouterTest {
 
     @Test
     void a_node_can_query_the_supported_feature_level_of_another_node() {
-        assertThat(leader.door.statusOf(follower.member()).thenApply(it -> it.getFeatureLevelKnown()))
+        assertThat(leader.door.supportOf(follower.member()).thenApply(NodeSupport::level))
                 .succeedsWithin(Duration.ofSeconds(10))
                 .isEqualTo(FeatureLevel.NEWEST);
-        assertThat(leader.door.statusOf(new Cluster.Member("n9", "127.0.0.1:1", "127.0.0.1:2")))
+        assertThat(leader.door.supportOf(new Cluster.Member("n9", "127.0.0.1:1", "127.0.0.1:2")))
                 .failsWithin(Duration.ofSeconds(10));
     }
 
