@@ -75,13 +75,18 @@ final class Acquires {
     }
 
     private Optional<Outcome> refusalOverLimits(Command.Acquire acquire, CommandContext context) {
-        return refusalOfOneMoreLock(context, LeaseTable.principalOf(context.session(), acquire.principal()))
+        return refusalOfOneMoreLock(
+                        context,
+                        new RequestedLock(acquire.name(), acquire.terms()),
+                        LeaseTable.principalOf(context.session(), acquire.principal()))
                 .or(() -> context.lock() != null ? Optional.empty() : state.refusalOfNewLocks(List.of(acquire.name())));
     }
 
     /** Refuses an owner without a hold or waiter of this lock if one more would exceed a limit. */
-    Optional<Outcome> refusalOfOneMoreLock(CommandContext context, String principal) {
-        return context.hasHoldOrWaiter() ? Optional.empty() : state.refusalOfMoreLocks(context.session(), principal, 1);
+    Optional<Outcome> refusalOfOneMoreLock(CommandContext context, RequestedLock lock, String principal) {
+        return context.hasHoldOrWaiter()
+                ? Optional.empty()
+                : state.refusalOfMoreLocks(context.session(), principal, List.of(lock));
     }
 
     /** Executes a new request of an owner that already holds the lock or waits for it. */

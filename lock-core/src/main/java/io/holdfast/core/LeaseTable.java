@@ -5,6 +5,7 @@ import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.LockName;
@@ -60,7 +61,8 @@ final class LeaseTable {
                         ? Optional.empty()
                         : state.refusalOver(Limit.SESSIONS_PER_PRINCIPAL, ofPrincipal + 1))
                 .or(() -> state.refusalOver(Limit.METADATA_BYTES, Bounds.utf8Length(open.metadata())))
-                .or(state::refusalIfFull);
+                .or(() -> state.refusalOfBytes(
+                        HeapSizes.SESSION + HeapSizes.of(open.label()) + HeapSizes.of(open.metadata())));
     }
 
     private LeaseState.OfSession openNew(Command.OpenSession open) {

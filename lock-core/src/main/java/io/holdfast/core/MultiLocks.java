@@ -133,7 +133,8 @@ final class MultiLocks {
     private Optional<Outcome> refusal(Command.AcquireAll all, LeaseState.@Nullable OfSession session) {
         int count = all.locks().size();
         Optional<Outcome> overLimit = state.refusalOver(Limit.LOCKS_PER_SET, count)
-                .or(() -> state.refusalOfMoreLocks(session, LeaseTable.principalOf(session, all.principal()), count))
+                .or(() -> state.refusalOfMoreLocks(
+                        session, LeaseTable.principalOf(session, all.principal()), all.locks()))
                 .or(() -> state.refusalOfNewLocks(
                         all.locks().stream().map(RequestedLock::name).toList()));
         if (overLimit.isPresent()) {

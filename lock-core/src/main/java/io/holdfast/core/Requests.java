@@ -10,6 +10,7 @@ import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.core.model.RequestedLock;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -253,11 +254,10 @@ final class Requests {
         if (hold == null || !hold.hasToken(proclaim.token())) {
             return notHeld(proclaim, context);
         }
-        if (HeapSizes.of(proclaim.value()) > HeapSizes.of(hold.terms.value())) {
-            Optional<Outcome> full = state.refusalIfFull();
-            if (full.isPresent()) {
-                return full.get();
-            }
+        int growth = HeapSizes.of(proclaim.value()) - HeapSizes.of(hold.terms.value());
+        Optional<Outcome> full = growth > 0 ? state.refusalOfBytes(growth) : Optional.empty();
+        if (full.isPresent()) {
+            return full.get();
         }
         remember(proclaim, context, FinishedRequest.Answer.PROCLAIMED, hold.token());
         grants.proclaim(hold, proclaim.value());
@@ -289,7 +289,8 @@ final class Requests {
         String before = hold.lease.principal();
         String after = LeaseTable.principalOf(targetSession, before);
         // For the principal that already has the lock, it is not one more.
-        Optional<Outcome> overLimit = acquires.refusalOfOneMoreLock(target, after.equals(before) ? "" : after);
+        Optional<Outcome> overLimit = acquires.refusalOfOneMoreLock(
+                target, new RequestedLock(hold.name(), hold.terms.withValue("")), after.equals(before) ? "" : after);
         if (overLimit.isPresent()) {
             return overLimit.get();
         }

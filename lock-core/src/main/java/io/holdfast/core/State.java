@@ -19,6 +19,7 @@ import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.FinishedRequest;
+import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
@@ -157,9 +158,9 @@ final class State {
         return free == Long.MAX_VALUE ? free : Math.max(0, free) / KEYSPACE_COPIES;
     }
 
-    /** Refuses new data if the memory limit is reached. The last command that is accepted can exceed it. */
-    Optional<Outcome> refusalIfFull() {
-        return freeBytes() > 0 ? Optional.empty() : Optional.of(full());
+    /** Refuses new data of about this size if it would exceed the memory limit. Smaller data can still fit. */
+    Optional<Outcome> refusalOfBytes(long bytes) {
+        return bytes <= freeBytes() ? Optional.empty() : Optional.of(full());
     }
 
     /** Refuses a small addition to an existing session or hold if the reserve above the memory limit is used up too. */
@@ -172,8 +173,10 @@ final class State {
     }
 
     /** Refuses further locks for one owner if there are too many, or if the store has no memory left. */
-    Optional<Outcome> refusalOfMoreLocks(LeaseState.@Nullable OfSession session, String principal, int count) {
-        return refusalOfLockCount(session, principal, count).or(this::refusalIfFull);
+    Optional<Outcome> refusalOfMoreLocks(
+            LeaseState.@Nullable OfSession session, String principal, List<RequestedLock> locks) {
+        Optional<Outcome> tooMany = refusalOfLockCount(session, principal, locks.size());
+        return tooMany.or(() -> refusalOfBytes(HeapSizes.ofRequested(locks)));
     }
 
     /**

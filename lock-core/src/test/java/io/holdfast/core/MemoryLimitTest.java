@@ -26,7 +26,16 @@ class MemoryLimitTest {
 
     private final TestStore store = TestStore.raised(Limits.DEFAULT.with(Limit.STORE_MIB, 1));
 
-    /** {@return the number of locks that were granted} */
+    /** Takes large locks until one is refused, and then opens sessions, which are smaller. */
+    private static void fillUp(TestStore store) {
+        fill(store, 1_000);
+        int count = 0;
+        while (count < 1_000 && store.session(TTL).lives()) {
+            count++;
+        }
+    }
+
+    /** {@return the number of large locks that were granted} */
     private static int fill(TestStore store, int most) {
         int count = 0;
         while (count < most
@@ -45,7 +54,12 @@ class MemoryLimitTest {
     void a_full_store_refuses_new_locks_waiters_sets_and_sessions() {
         assertThat(fill(store, 1_000)).isBetween(100, 128);
 
-        assertThat(store.table.bytes()).isBetween(MIB, MIB + 10_000);
+        assertThat(store.triesOn(LARGE, "large", "A", TTL).answer).isEqualTo(FULL);
+        assertThat(store.tries("small", "A", TTL).holds()).isTrue();
+
+        fillUp(store);
+
+        assertThat(store.table.bytes()).isBetween(MIB - 1_000, MIB);
         assertThat(store.tries("new", "A", TTL).answer).isEqualTo(FULL);
         assertThat(store.waits("fill/0", "A", TTL).answer).isEqualTo(FULL);
         assertThat(store.run(store.acquiringAll("A", TTL, Duration.ZERO, "a", "b")))
@@ -58,7 +72,7 @@ class MemoryLimitTest {
         TestStore.Client session = store.session(TTL);
         session.tries("job");
         TestStore.SentAcquire waiter = store.waits("job", "B", TTL);
-        fill(store, 1_000);
+        fillUp(store);
 
         assertThat(store.renew("fill/0", "filler")).isInstanceOf(Outcome.Renewed.class);
         assertThat(waiter.again()).isInstanceOf(Outcome.Queued.class);
@@ -74,10 +88,11 @@ class MemoryLimitTest {
     @Test
     void a_published_value_cannot_grow_in_a_full_store() {
         store.triesOn(HoldTerms.PLAIN.withValue("host-1"), "leader", "A", TTL);
-        fill(store, 1_000);
+        fillUp(store);
 
         assertThat(store.run(store.proclaiming("leader", "A", "host-2"))).isInstanceOf(Outcome.Proclaimed.class);
-        assertThat(store.run(store.proclaiming("leader", "A", "host-22"))).isEqualTo(FULL);
+        assertThat(store.run(store.proclaiming("leader", "A", "host-2".repeat(100))))
+                .isEqualTo(FULL);
     }
 
     @Test

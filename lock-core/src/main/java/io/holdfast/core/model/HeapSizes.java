@@ -54,6 +54,15 @@ public final class HeapSizes {
         return LOCK + of(name.value());
     }
 
+    /** {@return about what these locks need as holds or as places in queues} */
+    public static long ofRequested(List<RequestedLock> locks) {
+        long bytes = 0;
+        for (RequestedLock lock : locks) {
+            bytes += PLACE_IN_QUEUE + ofLock(lock.name()) + of(lock.terms().value());
+        }
+        return bytes;
+    }
+
     /** {@return the size of the requests that a hold or waiter answers} */
     public static int of(List<RequestIdentity> requests) {
         int bytes = 0;

@@ -59,7 +59,7 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited) {
 
     Optional<Trouble> heapTooSmall(long heapMib) {
         long neededMib = BASE_MIB + HEAP_PER_MIB * Math.max(limitMib, usedMib());
-        // Some collectors report a little less than -Xmx, and the last request can exceed the limit a little.
+        // Some collectors report a little less than -Xmx.
         if (heapMib >= neededMib - neededMib / 16) {
             return Optional.empty();
         }
@@ -79,7 +79,7 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited) {
         return Optional.of(new Trouble(
                 Kind.STORE_FULL,
                 "the store uses " + usedMib() + " of " + limitMib + " MiB, so new locks "
-                        + (bytes >= limitBytes() ? "are" : "will soon be")
+                        + (usedMib() >= limitMib ? "are" : "will soon be")
                         + " refused: release locks, or raise the heaps and then the limit store-mib"));
     }
 }
