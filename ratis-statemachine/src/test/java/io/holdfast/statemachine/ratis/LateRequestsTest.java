@@ -3,6 +3,7 @@ package io.holdfast.statemachine.ratis;
 import static io.holdfast.statemachine.ratis.Replicas.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
@@ -14,6 +15,9 @@ import io.holdfast.statemachine.ratis.wire.PeerTls;
 import io.holdfast.statemachine.ratis.wire.RefusedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,6 +35,7 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
 import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
@@ -50,6 +55,9 @@ class LateRequestsTest {
 
     /** Where Ratis 3.3.0 has released its lock, and has not confirmed the entries yet. */
     private static final String AFTER_TERM_CHECK = "RaftServerImpl.appendEntries.logComplete";
+
+    /** Where Ratis 3.3.0 has received a piece, and has changed nothing yet. */
+    private static final String BEFORE_PIECE = "RaftServerImpl.installSnapshot";
 
     private final List<RaftNodeConfig.Member> nodes = Stream.concat(
                     Replicas.members(4).stream(),
@@ -75,6 +83,7 @@ class LateRequestsTest {
     @AfterEach
     void stop() throws IOException {
         CodeInjectionForTesting.remove(AFTER_TERM_CHECK);
+        CodeInjectionForTesting.remove(BEFORE_PIECE);
         node.close();
     }
 
@@ -125,6 +134,42 @@ class LateRequestsTest {
     }
 
     @Test
+    void a_piece_that_arrives_during_an_election_does_not_block_the_node() throws IOException {
+        append("n1", 5, -1, members(5, 0, "n1", "n2"));
+        InstallSnapshotRequestProto piece = piece("n1", 7, 20, members(0, 0, "n1", "n2"));
+        // The election lasts, because n2 accepts the request for its vote and does not answer.
+        int port = Replicas.config("test", "n2", nodes, folder).bindPort();
+        try (ServerSocket n2 = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            n2.setSoTimeout((int) PATIENCE.toMillis());
+            ratis.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
+                    .setServerRequest(head("n1", ID))
+                    .setLeaderLastEntry(position(5, 0))
+                    .build());
+            try (Socket vote = n2.accept()) {
+                CodeInjectionForTesting.put(BEFORE_PIECE, (id, remote, arguments) -> {
+                    if (ID.equals(String.valueOf(id))) {
+                        loseElection(vote);
+                    }
+                    return true;
+                });
+
+                // It is stored only if the request for the vote has timed out meanwhile.
+                assertThat(catchThrowable(() -> install(piece)))
+                        .satisfiesAnyOf(
+                                failure -> assertThat(failure).isInstanceOf(RefusedException.class),
+                                failure -> assertThat(failure).isNull());
+
+                ask(RaftNettyServerRequestProto.newBuilder()
+                        .setAppendEntriesRequest(AppendEntriesRequestProto.newBuilder()
+                                .setServerRequest(head("n1", ID))
+                                .setLeaderTerm(7)));
+
+                assertThat(install(piece)).isEqualTo(InstallSnapshotResult.SUCCESS);
+            }
+        }
+    }
+
+    @Test
     void a_late_copy_of_entries_is_confirmed_and_does_not_remove_later_members() throws IOException {
         LogEntryProto first = members(5, 0, "n1", "n2");
         append("n1", 5, -1, first, members(5, 1, "n1", "n4"));
@@ -168,6 +213,19 @@ class LateRequestsTest {
 
         assertThat(node.status().term()).isZero();
         assertThat(node.wrongPeers()).containsExactly("a request of node n1 for n3 has arrived at " + ID);
+    }
+
+    /** Returns when the thread of the election has ended, or waits for the lock of Ratis to step down. */
+    private static void loseElection(Socket vote) {
+        try {
+            vote.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        await().atMost(PATIENCE)
+                .until(() -> Thread.getAllStackTraces().keySet().stream()
+                        .filter(it -> it.getName().matches(ID + "@.*-LeaderElection[0-9]+"))
+                        .allMatch(it -> it.getState() == Thread.State.BLOCKED));
     }
 
     private List<String> memberIds() throws IOException {

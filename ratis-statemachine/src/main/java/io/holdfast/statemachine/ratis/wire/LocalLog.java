@@ -9,12 +9,15 @@ import org.apache.ratis.util.function.CheckedSupplier;
 
 /** Tells the {@link ReplicationGate} what Ratis knows about the term, log and members of this node. */
 interface LocalLog {
-    /** Runs the work while the term and role of this node cannot change. The work must not wait for other threads. */
+    /**
+     * Runs the work while the role of this node cannot change, nor its term unless it is a candidate. The work must not
+     * wait for other threads.
+     */
     <T> T withFixedTerm(CheckedSupplier<T, IOException> work) throws IOException;
 
     long term() throws IOException;
 
-    boolean isLeader() throws IOException;
+    boolean isFollower() throws IOException;
 
     long commitIndex() throws IOException;
 
@@ -32,7 +35,8 @@ interface LocalLog {
         return new LocalLog() {
             @Override
             public <T> T withFixedTerm(CheckedSupplier<T, IOException> work) throws IOException {
-                // Ratis changes term, vote and role only while it holds the monitor of this object.
+                // Ratis changes term, vote and role while it holds the monitor of this object. Only the thread of an
+                // election raises the term without it.
                 synchronized (server.getDivision(groupId)) {
                     return work.get();
                 }
@@ -44,8 +48,8 @@ interface LocalLog {
             }
 
             @Override
-            public boolean isLeader() throws IOException {
-                return server.getDivision(groupId).getInfo().isLeader();
+            public boolean isFollower() throws IOException {
+                return server.getDivision(groupId).getInfo().isFollower();
             }
 
             @Override

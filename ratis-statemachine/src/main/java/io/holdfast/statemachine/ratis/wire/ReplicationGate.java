@@ -154,8 +154,9 @@ final class ReplicationGate {
         if (request.getLeaderTerm() < term) {
             return refuseOldTerm(request, term);
         }
-        if (local.isLeader()) {
-            // To step down, Ratis would wait for threads that need the lock. A heartbeat of the sender will do it.
+        if (!local.isFollower()) {
+            // To end a leadership or an election, Ratis would wait for threads that need the lock. A heartbeat of the
+            // sender will do it.
             throw new BusyException();
         }
         SnapshotChunkProto piece = request.getSnapshotChunk();

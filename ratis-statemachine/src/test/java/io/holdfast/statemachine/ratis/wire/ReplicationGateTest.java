@@ -80,8 +80,8 @@ class ReplicationGateTest {
         }
 
         @Override
-        public boolean isLeader() {
-            return false;
+        public boolean isFollower() {
+            return true;
         }
 
         @Override
