@@ -14,6 +14,7 @@ import io.holdfast.statemachine.ratis.Replicas.Replica;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftPeers;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
+import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.RaftSeed;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
@@ -24,6 +25,7 @@ import io.holdfast.statemachine.snapshot.PinnedState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -70,6 +72,26 @@ class ClusterIdTest {
             assertThatThrownBy(() -> askForRemoval(replicas, lost.id(), id, indexBefore))
                     .hasMessageContaining("meant for the members of log entry " + indexBefore);
             assertThat(replicas.leader().node().members()).hasSize(3);
+        }
+    }
+
+    @Test
+    void a_node_is_added_again_if_the_cluster_gets_its_id_while_the_node_rejoins() throws IOException {
+        try (Replicas replicas = Replicas.start(folder, 3)) {
+            replicas.commit(acquire("a", "x"));
+            replicas.agreement();
+            Replica lost = replicas.followers().get(0);
+            replicas.stop(lost);
+            replicas.wipe(lost.id());
+            GroupFolder log = GroupFolder.of(replicas.config(lost.id()));
+            replicas.start(lost.id());
+            // The node opens its log after its removal, and asks for its addition half a second later.
+            await().pollInterval(Duration.ofMillis(5)).atMost(PATIENCE).until(() -> Files.exists(log.current()));
+
+            replicas.commit(RAISE);
+
+            replicas.agreement();
+            assertAllHave(replicas, replicas.leader().node().clusterId().orElseThrow());
         }
     }
 

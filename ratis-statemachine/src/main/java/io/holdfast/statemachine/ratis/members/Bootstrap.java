@@ -255,8 +255,10 @@ public final class Bootstrap implements AutoCloseable {
         askForChange(leader, others(leader.members()));
     }
 
-    private void askForAddition(HasData leader) {
+    private void askForAddition(HasData leader) throws IOException {
         LOG.info("Node {} asks {} to add it again", config.nodeId(), leader.nodeId());
+        // The cluster can have received its id since the removal. The leader then refuses requests without it.
+        join(leader.clusterId());
         List<RaftNodeConfig.Member> after = others(leader.members());
         after.add(config.self());
         askForChange(leader, after);
