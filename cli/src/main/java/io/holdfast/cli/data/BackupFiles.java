@@ -165,11 +165,7 @@ final class BackupFiles {
     }
 
     private static Optional<String> warning(BackupRestorer.Restored restored) {
-        return restored.epoch().isPresent()
-                ? Optional.empty()
-                : Optional.of("if any backup of this cluster was restored since this one was made, fencing tokens will"
-                        + " be repeated. In that case, or if you are not sure, empty the data folder, repeat this command"
-                        + " and " + RestoreEpoch.advice(Instant.now()));
+        return RestoreEpoch.warning(restored.epoch(), Instant.now());
     }
 
     private static JsonObject json(Path backup, ServerConfig node, BackupRestorer.Restored restored) {

@@ -2,6 +2,7 @@ package io.holdfast.server.backup;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -24,6 +25,9 @@ public record RestoreEpoch(OptionalLong seconds, long indexesAhead) {
 
     /** An epoch in the future would be greater than that of a later restore. This allows for clocks that differ. */
     private static final Duration MAX_AHEAD = Duration.ofMinutes(1);
+
+    /** An older epoch was probably copied from the command line of an earlier restore. */
+    private static final Duration MAX_USUAL_AGE = Duration.ofMinutes(10);
 
     /** The epoch is missing or cannot be used. */
     public static final class BadEpochException extends Exception {
@@ -69,6 +73,20 @@ public record RestoreEpoch(OptionalLong seconds, long indexesAhead) {
         long index = (epoch + 1) * INDEXES_PER_SECOND + aheadOfClock;
         return new RestoreEpoch(
                 OptionalLong.of(epoch), hasEpoch ? index - backupIndex : Math.max(FIXED_DISTANCE, index - backupIndex));
+    }
+
+    /** {@return when a restore with this epoch repeats tokens, and the remedy; empty if the epoch is recent} */
+    public static Optional<String> warning(OptionalLong epoch, Instant now) {
+        String remedy =
+                ", fencing tokens will be repeated. In that case, or if you are not sure, empty the data folder,"
+                        + " repeat this command and " + advice(now);
+        if (epoch.isEmpty()) {
+            return Optional.of("if any backup of this cluster was restored since this one was made" + remedy);
+        }
+        Instant time = Instant.ofEpochSecond(epoch.getAsLong());
+        return time.isBefore(now.minus(MAX_USUAL_AGE))
+                ? Optional.of("the epoch is " + time + ". If an earlier restore had this epoch or a later one" + remedy)
+                : Optional.empty();
     }
 
     /** {@return which epoch the operator should give, as a clause} */

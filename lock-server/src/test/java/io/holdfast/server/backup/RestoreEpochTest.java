@@ -64,6 +64,16 @@ class RestoreEpochTest {
     }
 
     @Test
+    void a_missing_or_old_epoch_gets_a_warning_that_names_the_present_one() {
+        Instant now = Instant.ofEpochSecond(MADE + 601);
+
+        assertThat(RestoreEpoch.warning(OptionalLong.of(MADE + 1), now)).isEmpty();
+        assertThat(RestoreEpoch.warning(OptionalLong.of(MADE), now).orElse(""))
+                .contains("an earlier restore had this epoch", "--epoch " + (MADE + 601));
+        assertThat(RestoreEpoch.warning(OptionalLong.empty(), now).orElse("")).contains("--epoch " + (MADE + 601));
+    }
+
+    @Test
     void an_epoch_before_the_backup_or_in_the_future_is_refused() {
         assertThatThrownBy(() -> choose(OptionalLong.of(2), INDEX, MADE, 3, MADE + 9))
                 .hasMessageContainingAll("earlier than the backup", "--epoch " + (MADE + 9));
