@@ -48,6 +48,9 @@ final class StateRestorer {
             State state, StoreImage store, Iterable<Image> images, Map<String, KeyspaceType.Loader> keyspaces) {
         StateRestorer restorer = new StateRestorer(state, store, keyspaces);
         for (Image image : images) {
+            if (image instanceof Image.OfKeyspace it && !keyspaces.containsKey(it.keyspace())) {
+                throw new IllegalArgumentException("this program does not support keyspace " + it.keyspace());
+            }
             try {
                 restorer.add(image);
             } catch (IllegalArgumentException e) {
@@ -70,16 +73,9 @@ final class StateRestorer {
             case Image.OfFinished it -> restoreFinished(it);
             case Image.OfEnded it -> restoreEnded(it);
             case Image.OfEvent it -> restoreEvent(it.event());
-            case Image.OfKeyspace it -> restoreKeyspaceRecord(it);
+            case Image.OfKeyspace it ->
+                Objects.requireNonNull(keyspaces.get(it.keyspace())).add(it.id(), it.content());
         }
-    }
-
-    private void restoreKeyspaceRecord(Image.OfKeyspace it) {
-        KeyspaceType.Loader loader = keyspaces.get(it.keyspace());
-        if (loader == null) {
-            throw new IllegalArgumentException("this program does not support keyspace " + it.keyspace());
-        }
-        loader.add(it.id(), it.content());
     }
 
     private void restoreSession(Image.OfSession it) {
