@@ -16,6 +16,7 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.server.grpc.access.MethodPermissions;
 import io.holdfast.server.grpc.convert.ApiException;
 import io.holdfast.server.grpc.convert.StatusMapper;
+import io.holdfast.server.redis.RedisEndpoint;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import java.util.Map;
@@ -30,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * clients have not read yet (invariant I8). Thread safe.
  *
  * <p>Calls that keep or return a lock have an account of their own, so that holders keep their leases under overload.
- * Open streams have a third one. Watches and backups limit their number and their responses themselves.
+ * Open streams have a third one. Forwarded Redis commands can be renewals too, so they have a reserve for the time in
+ * which the ordinary account is full. Watches and backups limit their number and their responses themselves.
  */
 final class CallMemory implements ServerInterceptor {
     /** The objects of gRPC, the router and the proposer for one call. */
@@ -47,6 +49,7 @@ final class CallMemory implements ServerInterceptor {
     private final Account ordinary;
     private final Account keeping;
     private final Account streams;
+    private final Account redisReserve;
     private final Map<String, Account> byMethod = new ConcurrentHashMap<>();
 
     private record Account(long maxBytes, AtomicLong used) {
@@ -60,11 +63,15 @@ final class CallMemory implements ServerInterceptor {
         ordinary = new Account(maxBytes, new AtomicLong());
         keeping = new Account(maxBytes / 2, new AtomicLong());
         streams = new Account(maxBytes, new AtomicLong());
+        redisReserve = new Account(maxBytes / 8, new AtomicLong());
     }
 
     /** {@return the bytes of all calls under way} */
     long usedBytes() {
-        return ordinary.used().get() + keeping.used().get() + streams.used().get();
+        return ordinary.used().get()
+                + keeping.used().get()
+                + streams.used().get()
+                + redisReserve.used().get();
     }
 
     /** {@return what a server needs to count requests while their bytes arrive} */
@@ -99,14 +106,7 @@ final class CallMemory implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        MethodDescriptor<Q, A> method = call.getMethodDescriptor();
-        CountedCall<Q, A> counted = new CountedCall<>(
-                call,
-                byMethod.computeIfAbsent(
-                        method.getFullMethodName(),
-                        name -> MethodPermissions.isLimited(method) && !MethodPermissions.explainsOutage(method)
-                                ? ordinary
-                                : keeping));
+        CountedCall<Q, A> counted = new CountedCall<>(call, accountOf(call.getMethodDescriptor()));
         if (counted.ofCall.isFull()) {
             counted.refuse(ErrorReason.OVERLOADED);
             return new ServerCall.Listener<>() {};
@@ -147,6 +147,17 @@ final class CallMemory implements ServerInterceptor {
                 }
             }
         };
+    }
+
+    private Account accountOf(MethodDescriptor<?, ?> method) {
+        if (ordinary.isFull() && RedisEndpoint.SERVICE.equals(method.getServiceName())) {
+            return redisReserve;
+        }
+        return byMethod.computeIfAbsent(
+                method.getFullMethodName(),
+                name -> MethodPermissions.isLimited(method) && !MethodPermissions.explainsOutage(method)
+                        ? ordinary
+                        : keeping);
     }
 
     /** A call and its share of an account. This object guards its fields, and the messages and the end of the call. */

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
 import com.google.protobuf.WireFormat;
 import io.grpc.ForwardingServerCallListener;
@@ -42,6 +43,15 @@ import java.util.Objects;
 final class StrictRequests implements ServerInterceptor {
     /** More than the longest list that a valid request has. */
     private static final int MAX_FIELDS = 131_072;
+
+    /**
+     * A few unknown fields are kept, because the leader to which a request is forwarded can have a newer version. More
+     * are dropped: each needs about fifty times its size, and {@link CallMemory} does not count that.
+     */
+    private static final int MAX_UNKNOWN_FIELDS = 16;
+
+    /** The same limit as in protobuf's parser. */
+    private static final int MAX_DEPTH = 100;
 
     private static final int MAX_INVALID_TEXTS = 8;
     private static final int MAX_SHOWN_BYTES = 24;
@@ -147,28 +157,21 @@ final class StrictRequests implements ServerInterceptor {
                 throw error(unreadable(e));
             }
             try {
-                requireFewFields(bytes);
+                FieldCount count = new FieldCount();
+                count.add(prototype.getDescriptorForType(), CodedInputStream.newInstance(bytes), 0);
+                if (count.all > MAX_FIELDS) {
+                    throw refuseSize("more than " + MAX_FIELDS + " items", MAX_FIELDS + " items");
+                }
+                var parser = count.unknown > MAX_UNKNOWN_FIELDS
+                        ? DiscardUnknownFieldsParser.wrap(prototype.getParserForType())
+                        : prototype.getParserForType();
                 @SuppressWarnings("unchecked") // the parser of a message returns messages of the same type
-                Q request = (Q) prototype.getParserForType().parseFrom(bytes);
+                Q request = (Q) parser.parseFrom(bytes);
                 return request;
             } catch (IOException e) {
                 List<Violation> texts = new ArrayList<>();
                 findInvalidTexts(prototype.getDescriptorForType(), ByteString.copyFrom(bytes), "", texts);
                 throw error(texts.isEmpty() ? unreadable(e) : ApiException.invalid(texts));
-            }
-        }
-
-        /** Two bytes of a request can become an object, so its size alone does not limit its memory. */
-        private void requireFewFields(byte[] bytes) throws IOException {
-            if (bytes.length <= 2 * MAX_FIELDS) {
-                return;
-            }
-            CodedInputStream in = CodedInputStream.newInstance(bytes);
-            int fields = 0;
-            for (int tag = in.readTag(); tag != 0 && in.skipField(tag); tag = in.readTag()) {
-                if (++fields > MAX_FIELDS) {
-                    throw refuseSize("more than " + MAX_FIELDS + " items", MAX_FIELDS + " items");
-                }
             }
         }
 
@@ -211,6 +214,42 @@ final class StrictRequests implements ServerInterceptor {
                     "request",
                     "not readable (" + e.getMessage() + ")",
                     "a message " + prototype.getDescriptorForType().getFullName())));
+        }
+    }
+
+    /** Counts the fields of a request. Two bytes can become an object, so its size alone does not limit its memory. */
+    private static final class FieldCount {
+        int all;
+        int unknown;
+
+        /** Adds the fields of a message and of the messages in it. The fields of a group count as unknown. */
+        void add(Descriptor type, CodedInputStream in, int depth) throws IOException {
+            if (depth > MAX_DEPTH) {
+                throw new IOException("more than " + MAX_DEPTH + " nested messages");
+            }
+            int groups = 0;
+            for (int tag = in.readTag(); tag != 0 && ++all <= MAX_FIELDS; tag = in.readTag()) {
+                int wireType = WireFormat.getTagWireType(tag);
+                FieldDescriptor field = groups > 0 ? null : type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+                boolean hasLength = wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED;
+                if (field != null && hasLength && field.getType() == FieldDescriptor.Type.MESSAGE) {
+                    int outer = in.pushLimit(in.readRawVarint32());
+                    add(field.getMessageType(), in, depth + 1);
+                    if (all > MAX_FIELDS) {
+                        return;
+                    }
+                    in.popLimit(outer);
+                } else if (wireType == WireFormat.WIRETYPE_START_GROUP || wireType == WireFormat.WIRETYPE_END_GROUP) {
+                    groups += wireType == WireFormat.WIRETYPE_START_GROUP ? 1 : -1;
+                    unknown++;
+                } else {
+                    // Protobuf also keeps a field with a wrong wire type as an unknown one.
+                    boolean isKnown = field != null
+                            && (wireType == field.getLiteType().getWireType() || (hasLength && field.isPackable()));
+                    unknown += isKnown ? 0 : 1;
+                    in.skipField(tag);
+                }
+            }
         }
     }
 

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A node that does not lead forwards them. The method for this is not part of the public API.
  */
 public final class RedisEndpoint implements BindableService {
-    private static final String SERVICE = "holdfast.internal.RedisService";
+    /** The name of the service. */
+    public static final String SERVICE = "holdfast.internal.RedisService";
 
     /** The request is a list of encoded commands, the response the list of their encoded replies. */
     private static final MethodDescriptor<ListValue, ListValue> EXECUTE = MethodDescriptor.newBuilder(

@@ -4,10 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ListValue;
+import com.google.protobuf.UnknownFieldSet;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ClientCalls;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.CallAnswers;
@@ -22,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -97,6 +104,36 @@ class CallMemoryTest {
         assertThat(listOrError()).isEqualTo("locks: 100");
     }
 
+    @Test
+    void waiting_acquires_stop_new_calls_but_no_renewal_of_any_protocol() {
+        var unused = door.locks().acquire(large("job"));
+        await().until(() -> door.door.callBytes() == 0);
+        while (door.door.callBytes() < MAX_BYTES) {
+            int before = door.store.commandCount();
+            var never = door.store.answerNextLater();
+            var waiting = LockServiceGrpc.newFutureStub(door.channel).acquire(large("other"));
+            await().pollInterval(Duration.ofMillis(1)).until(() -> door.store.commandCount() > before);
+            assertThat(List.of(never, waiting)).noneMatch(Future::isDone);
+        }
+
+        assertThat(listOrError()).isEqualTo("OVERLOADED");
+        RenewRequest renew =
+                RenewRequest.newBuilder().setName("job").setOwnerId("A").build();
+        assertThat(door.locks().renew(renew).hasRenewed()).isTrue();
+        assertThat(forwardRedisCommands()).isEqualTo(ListValue.getDefaultInstance());
+    }
+
+    /** Makes the call in which a follower sends the commands of a Redis client, also its renewals. */
+    private ListValue forwardRedisCommands() {
+        MethodDescriptor.Marshaller<ListValue> list = ProtoUtils.marshaller(ListValue.getDefaultInstance());
+        MethodDescriptor<ListValue, ListValue> execute = MethodDescriptor.newBuilder(list, list)
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName("holdfast.internal.RedisService/Execute")
+                .build();
+        return ClientCalls.blockingUnaryCall(
+                door.channel, execute, CallOptions.DEFAULT, ListValue.getDefaultInstance());
+    }
+
     private static Calls lists(int count) {
         Calls.Builder calls = Calls.newBuilder();
         for (int number = 1; number <= count; number++) {
@@ -145,5 +182,41 @@ class CallMemoryTest {
 
             assertThatThrownBy(() -> usual.locks().acquireAll(request)).hasMessageContaining("more than 131072 items");
         }
+    }
+
+    @Test
+    void items_of_nested_messages_count_too() {
+        Want want = Want.newBuilder().setUnknownFields(unknownFields(200_000)).build();
+
+        assertThatThrownBy(() -> parse(Requests.acquireAll("A").addWants(want).build()))
+                .hasMessageContaining("more than 131072 items");
+    }
+
+    @Test
+    void a_request_keeps_only_few_unknown_fields() {
+        Want few = Want.newBuilder().setUnknownFields(unknownFields(16)).build();
+        Want many = Want.newBuilder().setUnknownFields(unknownFields(17)).build();
+
+        assertThat(parse(Requests.acquireAll("A").addWants(few).build()).getWantsList())
+                .containsExactly(few);
+        assertThat(parse(Requests.acquireAll("A").addWants(many).build()).getWantsList())
+                .containsExactly(Want.getDefaultInstance());
+    }
+
+    private static UnknownFieldSet unknownFields(int count) {
+        UnknownFieldSet.Builder fields = UnknownFieldSet.newBuilder();
+        for (int i = 0; i < count; i++) {
+            fields.mergeVarintField(1_000 + i % 1_000, 1);
+        }
+        return fields.build();
+    }
+
+    private static AcquireAllRequest parse(AcquireAllRequest request) {
+        ServerServiceDefinition service =
+                StrictRequests.parse(new LockServiceGrpc.LockServiceImplBase() {}.bindService(), 1 << 20, () -> {});
+        return (AcquireAllRequest)
+                service.getMethod(LockServiceGrpc.getAcquireAllMethod().getFullMethodName())
+                        .getMethodDescriptor()
+                        .parseRequest(request.toByteString().newInput());
     }
 }
