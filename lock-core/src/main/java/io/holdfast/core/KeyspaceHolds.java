@@ -52,7 +52,12 @@ final class KeyspaceHolds implements KeyspaceLocks {
 
     @Override
     public long freeBytes() {
-        return state.freeKeyspaceBytes();
+        return state.freeKeyspaceBytes(0);
+    }
+
+    @Override
+    public long freeBytesWithReserve() {
+        return state.freeKeyspaceBytes(State.RESERVE_BYTES / 2); // the other half stays for sessions
     }
 
     @Override

@@ -51,7 +51,7 @@ final class State {
     private static final int MIB_SHIFT = 20;
 
     /** Existing sessions and holds can use this much beyond the memory limit, for answers, requests and notices. */
-    private static final long RESERVE_BYTES = 16L << MIB_SHIFT;
+    static final long RESERVE_BYTES = 16L << MIB_SHIFT;
 
     /** The data of a keyspace counts twice, because a snapshot copies its changed records. */
     private static final int KEYSPACE_COPIES = 2;
@@ -152,10 +152,10 @@ final class State {
                 : ((long) limits.most(Limit.STORE_MIB) << MIB_SHIFT) - bytes();
     }
 
-    /** How much the keyspaces can still grow. */
-    long freeKeyspaceBytes() {
+    /** How much the keyspaces can still grow, if the store may exceed its limit by some bytes. */
+    long freeKeyspaceBytes(long reserveBytes) {
         long free = freeBytes();
-        return free == Long.MAX_VALUE ? free : Math.max(0, free) / KEYSPACE_COPIES;
+        return free == Long.MAX_VALUE ? free : Math.max(0, free + reserveBytes) / KEYSPACE_COPIES;
     }
 
     /** Refuses new data of about this size if it would exceed the memory limit. Smaller data can still fit. */

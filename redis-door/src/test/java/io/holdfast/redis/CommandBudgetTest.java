@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -88,6 +89,15 @@ class CommandBudgetTest {
     void unpack_ends_at_the_greatest_index() {
         assertThat(redis.run("EVAL", "return unpack({}, 2147483647, 2147483647)", "0"))
                 .isEqualTo(RedisReply.NULL);
+    }
+
+    @Test
+    void a_name_means_the_innermost_variable_whose_block_has_not_ended() {
+        String script = "local a, a = 0, 1 local t = {} do local a = 2 for a = 3, 3 do t[1] = a end t[2] = a end"
+                + " for _, a in ipairs({4}) do t[3] = a end do local KEYS = 5 end t[4] = a t[5] = #KEYS"
+                + " return table.concat(t)";
+
+        assertThat(redis.run("EVAL", script, "0")).isEqualTo(new RedisReply.Bulk("32410"));
     }
 
     @Test
@@ -197,6 +207,50 @@ class CommandBudgetTest {
         assertThat(redis.run("LPOP", "jobs")).isInstanceOf(RedisReply.Bulk.class);
         assertThat(redis.number("DEL", "jobs")).isOne();
         assertThat(redis.run("SET", "new", "x")).isEqualTo(RedisReply.OK);
+    }
+
+    @Test
+    void a_full_store_has_a_reserve_for_releases_that_create_a_key() {
+        redis.apply(List.of(new Command.SetLimit(Limit.STORE_MIB, 1, redis.request())));
+        redis.run("SET", "text", "owner");
+        redis.run("HSET", "reentrant", "owner", "2");
+        for (int i = 0; i < 1_000; i++) {
+            redis.acquire("fill/" + "x".repeat(400) + i, "A".repeat(100));
+            redis.run("SET", "fill/" + i, "x");
+        }
+        String withLatch =
+                "redis.call('set', KEYS[2], 0, 'px', 500) return redis.call('hincrby', KEYS[1], ARGV[1], -1)";
+        String withSignal = "redis.call('lpush', KEYS[2], 1) return redis.call('del', KEYS[1])";
+        String large = "redis.call('set', KEYS[2], string.rep('x', 10000))";
+
+        assertThat(error(redis.run("EVAL", withLatch, "2", "reentrant", "latch", "stranger")))
+                .startsWith("OOM ");
+        assertThat(error(redis.run("EVAL", large, "2", "reentrant", "latch", "owner")))
+                .startsWith("OOM ");
+        assertThat(redis.run("EVAL", withLatch, "2", "reentrant", "latch", "owner"))
+                .isEqualTo(new RedisReply.Int(1));
+        assertThat(redis.run("EVAL", withSignal, "2", "text", "signal", "owner"))
+                .isEqualTo(new RedisReply.Int(1));
+
+        for (int i = 0; i < 5_000; i++) {
+            redis.run("EVAL", withLatch, "2", "reentrant", "x".repeat(500) + i, "owner");
+        }
+        assertThat(redis.table.bytes()).as("the reserve is limited").isBetween(8L << 20, 10L << 20);
+    }
+
+    /** Takes many minutes if each SCAN visits all keys. */
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void a_scan_visits_only_the_keys_that_it_is_charged_for() {
+        for (int i = 0; i < 10; i++) {
+            redis.run("EVAL", "for i = 1, 5000 do redis.call('set', ARGV[1] .. i, 1) end", "0", i + "/");
+        }
+        assertThat(redis.number("DBSIZE")).isEqualTo(50_000);
+
+        for (int i = 0; i < 50; i++) {
+            assertThat(redis.number("EVAL", "for i = 1, 4000 do redis.call('scan', 0, 'count', 1) end return 1", "0"))
+                    .isOne();
+        }
     }
 
     @Test

@@ -53,6 +53,9 @@ public interface KeyspaceLocks {
      */
     long freeBytes();
 
+    /** {@return the same, including a reserve above the limit} Only renewals and releases may use the reserve. */
+    long freeBytesWithReserve();
+
     /** {@return a fencing token, greater than all earlier ones} */
     FencingToken nextToken();
 

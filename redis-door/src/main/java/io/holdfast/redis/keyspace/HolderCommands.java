@@ -47,6 +47,7 @@ public final class HolderCommands {
 
     /**
      * Tells whether a command names a key together with its owner: the value of a string, or a field of a hash.
+     * Outcomes in a full store depend on the result, so a change needs a new feature level.
      */
     static boolean namesOwner(List<String> command, Map<String, StoredKey> keys) {
         String name = CommandTable.lowerCase(command.getFirst());

@@ -47,6 +47,11 @@ public interface KeyHolds {
         return Long.MAX_VALUE;
     }
 
+    /** {@return the same, including the reserve for holders above the limit} */
+    default long freeBytesWithReserve() {
+        return freeBytes();
+    }
+
     /** {@return a fencing token, greater than all before} */
     long nextToken();
 

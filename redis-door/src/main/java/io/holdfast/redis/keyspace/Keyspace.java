@@ -19,10 +19,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.Spliterator;
+import java.util.Spliterators;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +47,9 @@ public final class Keyspace {
 
     /** The units of work for changing a key, including its hold and its events. */
     private static final int WORK_PER_CHANGE = 100;
+
+    /** The most bytes that one command of a lock's holder can take from the reserve of a full store. */
+    private static final long MAX_HOLDER_GROWTH = 4 << 10;
 
     private static final String NO_PERMISSION = "NOPERM this user has no permissions to ";
 
@@ -160,7 +166,7 @@ public final class Keyspace {
 
     /** Runs a request, and undoes it if it exceeds its budget or a limit. */
     private RedisReply runWithinLimits(List<String> command) {
-        long freeBytes = Math.max(0, holds.freeBytes());
+        long freeBytes = freeBytesFor(command);
         isSureToFit = !hasBudgets() || RequestLimits.isSureToFit(command, keys, freeBytes, bytesPerAccessCheck);
         try {
             RedisReply reply = run(command);
@@ -178,6 +184,14 @@ public final class Keyspace {
         } catch (OverBudgetException e) {
             return undoRequest(COMMAND_REFUSED + e.getMessage() + "; send smaller commands");
         }
+    }
+
+    /** The release scripts of some libraries create a small key, which must also be possible in a full store. */
+    private long freeBytesFor(List<String> command) {
+        long freeBytes = Math.max(0, holds.freeBytes());
+        return freeBytes < MAX_HOLDER_GROWTH && HolderCommands.namesOwner(command, keys)
+                ? Math.max(freeBytes, Math.min(MAX_HOLDER_GROWTH, holds.freeBytesWithReserve()))
+                : freeBytes;
     }
 
     private RedisReply undoRequest(String error) {
@@ -625,7 +639,10 @@ public final class Keyspace {
 
     /** {@return live keys in the order of their creation, from a token on} */
     Iterable<StoredKey> keysFrom(long token) {
-        return () -> byToken.tailMap(token, true).values().stream()
+        // A stream of the collection itself would first count all keys from the token on.
+        Iterable<StoredKey> tail = byToken.tailMap(token, true).values();
+        return () -> StreamSupport.stream(
+                        Spliterators.spliteratorUnknownSize(tail.iterator(), Spliterator.ORDERED), false)
                 .filter(key -> {
                     budget.chargeWork(1 + bytesPerAccessCheck / 64);
                     return key.deadlineMillis >= nowMillis && access.canUse(key.name, false);

@@ -297,6 +297,11 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         }
 
         @Override
+        public long freeBytesWithReserve() {
+            return locks.freeBytesWithReserve();
+        }
+
+        @Override
         public int featureLevel() {
             return locks.featureLevel();
         }

@@ -93,7 +93,7 @@ final class LuaLexer {
             set(Kind.STRING, contents);
         } else {
             for (String operator : OPERATORS) {
-                if (source.startsWith(operator, at)) {
+                if (operator.charAt(0) == c && source.startsWith(operator, at)) {
                     at += operator.length();
                     set(Kind.SYMBOL, operator);
                     return;

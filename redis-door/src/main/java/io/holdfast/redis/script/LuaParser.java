@@ -7,6 +7,8 @@ import io.holdfast.redis.script.LuaNode.Expression;
 import io.holdfast.redis.script.LuaNode.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Makes a syntax tree of a script. Scripts cannot define functions, so one array of slots holds all local variables. */
@@ -21,7 +23,11 @@ final class LuaParser {
     private static final int UNARY_PRIORITY = 8;
 
     private final LuaLexer lexer;
-    private final List<String> locals = new ArrayList<>();
+    private final List<Variable> locals = new ArrayList<>();
+
+    /** The slots of the visible variables. The budget does not cover a search through all variables for each name. */
+    private final Map<String, Integer> visible = new TreeMap<>();
+
     private int slots;
     private int levels;
     private int loops;
@@ -30,6 +36,9 @@ final class LuaParser {
 
     /** A script's statements and the number of slots that its local variables need. */
     record Chunk(Block block, int slots) {}
+
+    /** A local variable, and the slot of the variable with the same name that it hides; -1 if there is none. */
+    private record Variable(String name, int hiddenSlot) {}
 
     private LuaParser(String source) {
         lexer = new LuaLexer(source);
@@ -54,7 +63,7 @@ final class LuaParser {
             statements.add(statement());
             accept(";");
         }
-        locals.subList(outerLocals, locals.size()).clear();
+        endScope(outerLocals);
         levels--;
         return new Block(statements);
     }
@@ -142,7 +151,7 @@ final class LuaParser {
         loops--;
         expectClosing("until", "repeat", line);
         Expression condition = expression();
-        locals.subList(outerLocals, locals.size()).clear();
+        endScope(outerLocals);
         levels--;
         return new LuaNode.Repeat(new Block(statements), condition);
     }
@@ -158,7 +167,7 @@ final class LuaParser {
             expect("do");
             int slot = declare(names);
             Block body = loopBody();
-            locals.removeLast();
+            endScope(slot);
             expectEnd("for", line);
             return new LuaNode.NumericFor(slot, start, limit, step, body, line);
         }
@@ -173,7 +182,7 @@ final class LuaParser {
         expect("do");
         int slot = declare(names);
         Block body = loopBody();
-        locals.subList(locals.size() - names.size(), locals.size()).clear();
+        endScope(slot);
         expectEnd("for", line);
         return new LuaNode.GenericFor(slot, names.size(), iterator, body, line);
     }
@@ -201,13 +210,24 @@ final class LuaParser {
     /** Gives variables the next slots; they are visible from now to the end of the block. */
     private int declare(List<String> names) {
         int first = locals.size();
-        locals.addAll(names);
+        for (String name : names) {
+            locals.add(new Variable(name, visible.getOrDefault(name, -1)));
+            visible.put(name, locals.size() - 1);
+        }
         if (locals.size() > MAX_LOCALS) {
             throw lexer.error("too many local variables (limit is " + MAX_LOCALS + ") in main function near '"
                     + lexer.text + "'");
         }
         slots = Math.max(slots, locals.size());
         return first;
+    }
+
+    /** Forgets the variables from a slot on. */
+    private void endScope(int firstSlot) {
+        while (locals.size() > firstSlot) {
+            Variable ended = locals.removeLast();
+            visible.compute(ended.name, (name, slot) -> ended.hiddenSlot < 0 ? null : ended.hiddenSlot);
+        }
     }
 
     private Statement assignmentOrCall() {
@@ -355,7 +375,7 @@ final class LuaParser {
         if (lexer.kind == Kind.NAME) {
             int line = lexer.line;
             String name = name();
-            int slot = locals.lastIndexOf(name);
+            int slot = visible.getOrDefault(name, -1);
             return slot >= 0 ? new LuaNode.Local(name, slot) : new LuaNode.Global(name, line);
         }
         if (!lexer.is("(")) {
