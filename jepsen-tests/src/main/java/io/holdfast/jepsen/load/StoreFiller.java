@@ -45,16 +45,17 @@ public final class StoreFiller {
     /** What the store is filled with. */
     public enum Content {
         /** Locks with short names and an owner each. */
-        SMALL_LEASES(256, 1_000_000),
+        SMALL_LEASES(256, 600_000),
         /** Sessions with the largest metadata, each with locks that have the largest names and values. */
-        LARGEST_VALUES(8, 4_000),
+        LARGEST_VALUES(8, 1_750),
         /** Clients in the queues of a few locks. */
-        WAITING_CLIENTS(256, 1_000_000),
+        WAITING_CLIENTS(256, 400_000),
         /** Keys of Redis clients with large values. */
-        REDIS_VALUES(8, 9_000);
+        REDIS_VALUES(8, 2_300);
 
         private final int threads;
-        /** More than the default heap holds. */
+
+        /** About half of the default heap. A store that accepts so much has no room for a snapshot or a backup. */
         private final int maxSteps;
 
         Content(int threads, int maxSteps) {

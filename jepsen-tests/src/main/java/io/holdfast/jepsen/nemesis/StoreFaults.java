@@ -31,14 +31,11 @@ final class StoreFaults {
             return new Fault(
                     "filled the store with " + what + ", and killed a node",
                     () -> {
-                        if (!isFull) {
-                            return "";
-                        }
                         targets.heal();
                         if (!filler.empty()) {
                             violations.add("a store full of " + what + " did not accept releases");
                         }
-                        return "the store refused request " + filler.count();
+                        return filler.count() + " requests were sent";
                     },
                     violations);
         };
