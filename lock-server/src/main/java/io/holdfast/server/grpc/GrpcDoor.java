@@ -78,19 +78,18 @@ public final class GrpcDoor {
     private static final int MAX_HEADER_BYTES = 16 << 10;
     private static final int MAX_CANCELS = 5_000;
     private static final int CANCEL_WINDOW_SECONDS = 10;
-    private static final int READ_THREADS = 2;
+    static final int READ_THREADS = 2;
     private static final int MAX_WAITING_READS = 1_024;
+
+    /** One log entry can answer thousands of renewals at once. */
+    private static final int MAX_WAITING_READS_AFTER_WRITES = 16_384;
 
     private final HealthStatusManager health = new HealthStatusManager();
     private final EventLoopGroup acceptThread = new NioEventLoopGroup(1, new DefaultThreadFactory("holdfast-accept"));
     private final EventLoopGroup ioThreads = new NioEventLoopGroup(0, new DefaultThreadFactory("holdfast-io"));
-    private final ThreadPoolExecutor readThreads = new ThreadPoolExecutor(
-            READ_THREADS,
-            READ_THREADS,
-            10,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(MAX_WAITING_READS),
-            new DefaultThreadFactory("holdfast-read"));
+    private final ThreadPoolExecutor readThreads = threads("holdfast-read", READ_THREADS, MAX_WAITING_READS);
+    private final ThreadPoolExecutor afterWriteThread =
+            threads("holdfast-after-write", 1, MAX_WAITING_READS_AFTER_WRITES);
     private final PeerForwarder peers;
     private final ApiServices services;
     private final List<ServerServiceDefinition> localServices;
@@ -126,10 +125,9 @@ public final class GrpcDoor {
             ServerInterceptor metrics,
             DoorSecurity security) {
         TRANSPORT_LOG.setLevel(Level.OFF);
-        readThreads.allowCoreThreadTimeOut(true);
         peers = new PeerForwarder(identity.nodeId(), cluster, config.forwardTimeout(), ioThreads, security);
-        LeaderRouter router =
-                new LeaderRouter(identity.nodeId(), cluster, store, peers, config.leaderWait(), timer, readThreads);
+        LeaderRouter router = new LeaderRouter(
+                identity.nodeId(), cluster, store, peers, config.leaderWait(), timer, readThreads, afterWriteThread);
         AccessControl access = security.access();
         PortCounts counts = access.limits().counts(ClientLimits.Port.CLIENT);
         Runnable onTooLarge = counts.tooLarge()::increment;
@@ -271,8 +269,21 @@ public final class GrpcDoor {
             server.shutdownNow();
             peers.close();
             readThreads.shutdownNow();
+            afterWriteThread.shutdownNow();
             var unusedToo = acceptThread.shutdownGracefully(0, 1, TimeUnit.SECONDS);
             var unused = ioThreads.shutdownGracefully(0, 1, TimeUnit.SECONDS);
         }
+    }
+
+    private static ThreadPoolExecutor threads(String name, int count, int maxWaiting) {
+        ThreadPoolExecutor threads = new ThreadPoolExecutor(
+                count,
+                count,
+                10,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(maxWaiting),
+                new DefaultThreadFactory(name));
+        threads.allowCoreThreadTimeOut(true);
+        return threads;
     }
 }

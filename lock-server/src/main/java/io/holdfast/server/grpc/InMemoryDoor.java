@@ -53,6 +53,7 @@ public final class InMemoryDoor {
                 peers,
                 GRPC.leaderWait(),
                 Executors.newSingleThreadScheduledExecutor(),
+                Runnable::run,
                 Runnable::run);
         Identity identity = new Identity("memory", NODE, "in memory", FeatureLevel.NEWEST);
         return new ApiServices(GRPC, identity, store, cluster, router, peers, new NoOperations(), watchers, () -> {})

@@ -191,7 +191,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
         if (holds.isEmpty() || holds.getFirst().owner() instanceof LeaseOwner.OneShot) {
             return CompletableFuture.completedFuture(false);
         }
-        return router.readHere(() -> store.readStale(table -> holds.stream()
+        return router.readAfterWrite(() -> store.readStale(table -> holds.stream()
                         .flatMap(hold -> table.origin(hold.name(), hold.token()).stream())
                         .anyMatch(origin -> origin.requests() > 1))
                 .value());

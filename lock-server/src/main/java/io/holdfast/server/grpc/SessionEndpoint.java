@@ -131,7 +131,7 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
         if (request.getSessionHoldsCount() == 0) {
             return CompletableFuture.completedFuture(renewed);
         }
-        return router.readHere(() -> renewed.toBuilder()
+        return router.readAfterWrite(() -> renewed.toBuilder()
                 .setSessionHolds(
                         store.readStale(table -> sessionHolds(request, table)).value())
                 .build());

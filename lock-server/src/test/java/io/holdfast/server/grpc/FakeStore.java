@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class FakeStore implements ReplicatedStore {
     final List<Command> commands = new ArrayList<>();
     final List<Duration> blocks = new ArrayList<>();
+    volatile Runnable beforeStaleRead = () -> {};
     private final LockTable table = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
     private @Nullable Outcome nextOutcome;
     private @Nullable RuntimeException nextFailure;
@@ -128,7 +129,10 @@ public final class FakeStore implements ReplicatedStore {
     }
 
     @Override
-    public synchronized OptionalLong staleMillis() {
-        return ageMillis;
+    public OptionalLong staleMillis() {
+        beforeStaleRead.run();
+        synchronized (this) {
+            return ageMillis;
+        }
     }
 }

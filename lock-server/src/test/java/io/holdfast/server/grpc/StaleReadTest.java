@@ -5,7 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.v1.AnswerHeader;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.ListLocksRequest;
+import io.holdfast.v1.LockServiceGrpc;
+import io.holdfast.v1.OpenSessionRequest;
+import io.holdfast.v1.RenewLeasesRequest;
+import io.holdfast.v1.RenewLeasesResponse;
 import java.util.OptionalLong;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +43,45 @@ class StaleReadTest {
 
         assertThat(get(false).hasAgeMs()).isFalse();
         assertThat(list(false).hasAgeMs()).isFalse();
+    }
+
+    @Test
+    void slow_stale_reads_do_not_delay_the_renewal_of_a_session_with_locks() {
+        door.sessions()
+                .openSession(OpenSessionRequest.newBuilder()
+                        .setSessionId(Requests.id(1))
+                        .setTtlMs(10_000)
+                        .build());
+        Semaphore blocked = new Semaphore(0);
+        Semaphore continued = new Semaphore(0);
+        door.store.beforeStaleRead = () -> {
+            blocked.release();
+            continued.acquireUninterruptibly();
+        };
+        try {
+            for (int i = 0; i < GrpcDoor.READ_THREADS; i++) {
+                var unused = LockServiceGrpc.newFutureStub(door.channel)
+                        .getLock(GetLockRequest.newBuilder()
+                                .setName("a")
+                                .setStale(true)
+                                .build());
+            }
+            blocked.acquireUninterruptibly(GrpcDoor.READ_THREADS);
+
+            RenewLeasesResponse renewed = door.sessions()
+                    .withDeadlineAfter(20, TimeUnit.SECONDS)
+                    .renewLeases(RenewLeasesRequest.newBuilder()
+                            .addSessionIds(Requests.id(1))
+                            .addSessionHolds(RenewLeasesRequest.SessionHold.newBuilder()
+                                    .setName("a")
+                                    .setToken(5))
+                            .build());
+
+            assertThat(renewed.getGoneSessionsList()).isEmpty();
+            assertThat(renewed.getSessionHolds().getGoneList()).containsExactly(0);
+        } finally {
+            continued.release(GrpcDoor.READ_THREADS);
+        }
     }
 
     private AnswerHeader get(boolean stale) {

@@ -58,6 +58,7 @@ public final class LeaderRouter {
     private final Duration leaderWait;
     private final ScheduledExecutorService timer;
     private final Executor readThreads;
+    private final Executor afterWriteThread;
     private final AtomicInteger waiting = new AtomicInteger();
 
     /**
@@ -66,6 +67,7 @@ public final class LeaderRouter {
      * @param leaderWait how long a request waits for the election of a leader
      * @param timer starts the next attempts
      * @param readThreads runs reads of this node's state: they wait while a log entry is applied
+     * @param afterWriteThread runs the reads of {@link #readAfterWrite}
      */
     public LeaderRouter(
             String nodeId,
@@ -74,7 +76,8 @@ public final class LeaderRouter {
             PeerForwarder peers,
             Duration leaderWait,
             ScheduledExecutorService timer,
-            Executor readThreads) {
+            Executor readThreads,
+            Executor afterWriteThread) {
         this.nodeId = nodeId;
         this.cluster = cluster;
         this.store = store;
@@ -82,6 +85,7 @@ public final class LeaderRouter {
         this.leaderWait = leaderWait;
         this.timer = timer;
         this.readThreads = readThreads;
+        this.afterWriteThread = afterWriteThread;
     }
 
     /**
@@ -132,8 +136,20 @@ public final class LeaderRouter {
 
     /** Reads the state of this node, for an answer that needs more than that. */
     public <T> CompletionStage<T> readHere(Supplier<T> read) {
+        return readOn(readThreads, read);
+    }
+
+    /**
+     * Runs a short read that completes the answer to a write. It does not queue behind other reads, which could
+     * otherwise make a renewal fail.
+     */
+    public <T> CompletionStage<T> readAfterWrite(Supplier<T> read) {
+        return readOn(afterWriteThread, read);
+    }
+
+    private static <T> CompletionStage<T> readOn(Executor threads, Supplier<T> read) {
         try {
-            return CompletableFuture.supplyAsync(read, readThreads);
+            return CompletableFuture.supplyAsync(read, threads);
         } catch (RejectedExecutionException e) {
             return CompletableFuture.failedFuture(
                     ApiException.because(ErrorReason.OVERLOADED, "too many reads are waiting; try again later"));
