@@ -118,9 +118,13 @@ public abstract sealed class HoldfastException extends RuntimeException {
         }
     }
 
-    /** The access token is missing or invalid ({@link ClientBuilder#accessToken}). The request had no effect, and a retry does not help. */
+    /**
+     * The access token is missing or invalid ({@link ClientBuilder#accessToken}). A retry does not help. The request
+     * had no effect, unless {@link #mayHaveTakenEffect} is true.
+     */
     public static final class Denied extends HoldfastException {
         private static final long serialVersionUID = 1L;
+        private final boolean outcomeUnknown;
 
         /**
          * Creates it.
@@ -128,7 +132,23 @@ public abstract sealed class HoldfastException extends RuntimeException {
          * @param message the reason in words
          */
         public Denied(String message) {
+            this(false, message);
+        }
+
+        /**
+         * Creates it for a request that may have been sent before.
+         *
+         * @param outcomeUnknown whether an earlier attempt got no response, and may have taken effect
+         * @param message the reason in words
+         */
+        public Denied(boolean outcomeUnknown, String message) {
             super(message);
+            this.outcomeUnknown = outcomeUnknown;
+        }
+
+        @Override
+        public boolean mayHaveTakenEffect() {
+            return outcomeUnknown;
         }
     }
 
@@ -161,9 +181,13 @@ public abstract sealed class HoldfastException extends RuntimeException {
         }
     }
 
-    /** A limit of the cluster is reached. The request had no effect; try again later. */
+    /**
+     * A limit of the cluster is reached; try again later. The request had no effect, unless {@link #mayHaveTakenEffect}
+     * is true.
+     */
     public static final class LimitReached extends HoldfastException {
         private static final long serialVersionUID = 1L;
+        private final boolean outcomeUnknown;
 
         /**
          * Creates it.
@@ -171,7 +195,23 @@ public abstract sealed class HoldfastException extends RuntimeException {
          * @param message names the limit
          */
         public LimitReached(String message) {
+            this(false, message);
+        }
+
+        /**
+         * Creates it for a request that may have been sent before.
+         *
+         * @param outcomeUnknown whether an earlier attempt got no response, and may have taken effect
+         * @param message names the limit
+         */
+        public LimitReached(boolean outcomeUnknown, String message) {
             super(message);
+            this.outcomeUnknown = outcomeUnknown;
+        }
+
+        @Override
+        public boolean mayHaveTakenEffect() {
+            return outcomeUnknown;
         }
     }
 

@@ -263,7 +263,7 @@ public final class Holds {
 
     /**
      * Releases locks whose owner is not known, by their token. With permissions, the caller must be the principal that
-     * holds them, or an administrator. Grants of this client learn of it only at their next renewal.
+     * holds them, or an administrator. Grants of this client end with this call, unless the cluster refuses.
      *
      * @param names one lock, or up to 128 of a set
      * @param token the token of the holds
@@ -278,13 +278,18 @@ public final class Holds {
             throw new HoldfastException.InvalidArgument(
                     "permits", "permits is " + permits + "; it must be 0 for " + names.size() + " locks");
         }
-        return tags.with(tag -> names.size() == 1
+        RequestTags.Tagged<ReleaseResult> request = tag -> names.size() == 1
                 ? sendRelease(releaseRequest(names.get(0), OptionalLong.of(token), permits)
                         .setTag(tag)
                         .build())
                 : sendRelease(releaseRequest(names, OptionalLong.of(token))
                         .setTag(tag)
-                        .build()));
+                        .build());
+        Optional<Owner> own =
+                names.isEmpty() ? Optional.empty() : calls.registry().ownerOf(names, token);
+        return own.isPresent()
+                ? release(List.copyOf(names), own.get(), OptionalLong.of(token), request)
+                : tags.with(request);
     }
 
     /** Releases the whole hold, or only some permits if {@code permits} is greater than 0. */

@@ -1,5 +1,6 @@
 package io.holdfast.client;
 
+import java.util.Locale;
 import java.util.UUID;
 
 /** The owner that holds a lock or waits for it. */
@@ -16,7 +17,12 @@ public sealed interface Owner {
      *
      * @param id 32 hexadecimal digits
      */
-    record Session(String id) implements Owner {}
+    record Session(String id) implements Owner {
+        /** Converts the id to lower case, as the cluster reports it, so that one session is one owner. */
+        public Session {
+            id = id.toLowerCase(Locale.ROOT);
+        }
+    }
 
     /** {@return a one-shot owner with a random id} */
     static Owner random() {

@@ -2,6 +2,7 @@ package io.holdfast.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.Status;
 import io.holdfast.v1.AcquireResponse;
@@ -16,8 +17,11 @@ import io.holdfast.v1.PartOfSet;
 import io.holdfast.v1.ProclaimResponse;
 import io.holdfast.v1.ReleaseResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -70,6 +74,28 @@ class HoldsTest {
         assertThat(other.reason()).isEqualTo(Acquisition.Reason.OTHER_KIND);
         assertThat(other.capacity()).isEqualTo(5);
         assertThat(other.name()).isEqualTo("orders/42");
+    }
+
+    @Test
+    void a_refusal_restores_a_grant_only_if_no_earlier_attempt_can_have_ended_it() throws InterruptedException {
+        for (ErrorReason reason : List.of(ErrorReason.ACCESS_DENIED, ErrorReason.LIMIT_REACHED)) {
+            Grant grant = ((Acquisition.Granted) client.acquire(LockRequest.of(reason.name()))).grant();
+            RuntimeException refusal = FakeCluster.error(Status.Code.FAILED_PRECONDITION.value(), reason, "");
+            Queue<RuntimeException> answers =
+                    new ConcurrentLinkedQueue<>(List.of(refusal, Status.UNAVAILABLE.asRuntimeException(), refusal));
+            cluster.onConvert = request -> {
+                throw answers.remove();
+            };
+
+            for (boolean isRepeated : List.of(false, true)) {
+                HoldfastException refused = catchThrowableOfType(HoldfastException.class, () -> {
+                    var unused = client.holds().downgrade(grant);
+                });
+
+                assertThat(grant.isHeld()).as("held after %s", reason).isEqualTo(!isRepeated);
+                assertThat(refused.mayHaveTakenEffect()).isEqualTo(isRepeated);
+            }
+        }
     }
 
     private Acquisition.NotGranted refused(AcquireResponse.NotGranted.Reason reason) throws InterruptedException {

@@ -28,6 +28,7 @@ import io.holdfast.client.SessionListener;
 import io.holdfast.client.WatchRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -178,6 +179,32 @@ class HoldEndsTest {
 
         assertThat(set.grants()).extracting(Grant::isHeld).containsExactly(false, true);
         assertThat(told.all).containsExactly("this client has handed it off");
+    }
+
+    @Test
+    void a_release_by_token_ends_the_own_hold_at_once_and_its_session_continues() throws Exception {
+        SessionKeepAlive session = session();
+        Grant released = granted(client, inSession(session, "a"));
+        Grant kept = granted(client, inSession(session, "b"));
+
+        client.holds().releaseByToken(List.of("a"), released.token(), 0);
+
+        assertThat(isFree("a")).isTrue();
+        assertThat(released.isHeld()).isFalse();
+        holdfast.advance(ofSeconds(30));
+        assertThat(List.of(session.isAlive(), kept.isHeld())).containsOnly(true);
+        assertThat(told.all).isEmpty();
+    }
+
+    @Test
+    void a_session_covers_a_lock_that_was_acquired_with_its_id_in_capitals() throws Exception {
+        SessionKeepAlive session = session();
+        Owner owner = new Owner.Session(session.id().toUpperCase(Locale.ROOT));
+
+        revoke("a", granted(client, LockRequest.of("a").withOwner(owner)).token(), 0);
+        holdfast.advance(ofSeconds(4));
+
+        assertThat(session.isAlive()).isFalse();
     }
 
     @Test

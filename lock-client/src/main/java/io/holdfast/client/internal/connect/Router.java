@@ -207,7 +207,7 @@ public final class Router implements AutoCloseable {
             }
             learn(failure);
             if (!failure.isRetryable()) {
-                throw failure.toException(schedule.mayHaveArrived());
+                throw failure.toException(schedule.mayHaveArrived() && !isRead(method));
             }
             // "No answer in time" does not replace an earlier cause that says more.
             cause = failure.isLate() && !cause.isEmpty() ? cause : endpoint + ": " + failure.message();

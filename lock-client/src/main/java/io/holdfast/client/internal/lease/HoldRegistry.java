@@ -294,6 +294,15 @@ public final class HoldRegistry {
                 : state.holds.values().stream().filter(it -> !it.isSession()).toList();
     }
 
+    /** {@return the owner for which this client has one of the locks with this token}. Visits all owners. */
+    public synchronized Optional<Owner> ownerOf(List<String> names, long token) {
+        return owners.values().stream()
+                .flatMap(state -> holdsOf(state, names).stream())
+                .filter(hold -> hold.token == token)
+                .map(hold -> hold.owner)
+                .findFirst();
+    }
+
     private List<HoldKeeper> keepersOf(LocalHold hold) {
         OwnerState state = owners.get(hold.owner);
         LocalHold session = state == null ? null : state.holds.get(LocalHold.SESSION);

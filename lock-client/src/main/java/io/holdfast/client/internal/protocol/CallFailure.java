@@ -175,8 +175,8 @@ public record CallFailure(
             case NO_SUCH_SESSION -> new HoldfastException.NoSuchSession(message);
             case TOO_LATE, ALREADY_ANSWERED -> new HoldfastException.TooLate(!mayHaveArrivedBefore, message);
             case TOO_OLD -> new HoldfastException.TooOld(firstIndex, message);
-            case ACCESS_DENIED -> new HoldfastException.Denied(message);
-            case LIMIT_REACHED -> new HoldfastException.LimitReached(message);
+            case ACCESS_DENIED -> new HoldfastException.Denied(mayHaveArrivedBefore, message);
+            case LIMIT_REACHED -> new HoldfastException.LimitReached(mayHaveArrivedBefore, message);
             case FEATURE_LEVEL_TOO_LOW -> new HoldfastException.FeatureLevelTooLow(message);
             default -> new HoldfastException.ServerFault(message);
         };
