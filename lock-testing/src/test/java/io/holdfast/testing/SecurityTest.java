@@ -164,12 +164,15 @@ class SecurityTest {
                 .trustManager(authority.toFile())
                 .keyManager(workerCertificate.toFile(), workerKey.toFile())
                 .build();
-        try (Socket socket = tls.context().getSocketFactory().createSocket(redis.host(), redis.port())) {
-            socket.setSoTimeout((int) PATIENCE.toMillis());
-            socket.getOutputStream().write(("AUTH " + TOKEN + "\r\n").getBytes(UTF_8));
+        // The node replies with LOADING until it has caught up.
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            try (Socket socket = tls.context().getSocketFactory().createSocket(redis.host(), redis.port())) {
+                socket.setSoTimeout((int) PATIENCE.toMillis());
+                socket.getOutputStream().write(("AUTH " + TOKEN + "\r\n").getBytes(UTF_8));
 
-            assertThat(socket.getInputStream().readNBytes(5)).isEqualTo("+OK\r\n".getBytes(UTF_8));
-        }
+                assertThat(socket.getInputStream().readNBytes(5)).isEqualTo("+OK\r\n".getBytes(UTF_8));
+            }
+        });
     }
 
     private static HttpClient httpClient(SslContextBuilder tls) throws IOException {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
             "Exit code: 0 restored, 1 the backup is damaged or from a newer version, 2 bad configuration, data folder, epoch or confirmation.",
             "",
             "Examples:",
-            "  holdfast restore locks.zip --config /etc/holdfast/node.yaml --force-new-epoch --epoch 1798272000"
+            "  holdfast restore locks.zip --config n1.yaml --force-new-epoch --epoch $EPOCH"
         })
 public final class RestoreCommand implements Callable<ExitCode> {
     @Mixin
