@@ -94,10 +94,10 @@ final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImplBase {
     @Override
     public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> out) {
         boolean isKnown = isCallerKnown();
-        router.readHere(
+        LeaderRouter.answer(
                 ClusterServiceGrpc.getGetNodeStatusMethod(),
                 out,
-                () -> isKnown ? status(request.getDigest()) : withoutData(status(false)));
+                router.readHere(() -> isKnown ? status(request.getDigest()) : withoutData(status(false))));
     }
 
     /** A node that does not know the permissions yet tells everybody its state, but nothing about the data. */

@@ -47,16 +47,20 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
      * @throws StatusRuntimeException if the caller does not have the permission
      */
     synchronized void check(Q message) {
-        if (request != null) {
-            caller = identifyAgain(); // the token may have been removed since the stream was opened
-        }
+        // The client decides how long after the headers a request arrives. Its token may have been removed meanwhile.
+        boolean canBeOutdated = request != null || access.policy() != confirmedBy || caller.equals(Caller.OPERATOR);
         request = message;
         try {
+            if (canBeOutdated) {
+                caller = identifyAgain();
+            }
             rule.require(caller, message);
         } catch (RuntimeException e) {
             StatusRuntimeException denied =
                     StatusMapper.of(e, getMethodDescriptor().getFullMethodName());
-            record(denied.getStatus(), ErrorReason.ACCESS_DENIED);
+            if (StatusMapper.reason(denied).orElse(ErrorReason.ACCESS_DENIED) != ErrorReason.NO_LEADER) {
+                record(denied.getStatus(), ErrorReason.ACCESS_DENIED);
+            }
             throw denied;
         }
     }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -21,7 +22,9 @@ import org.jspecify.annotations.Nullable;
  * waited long enough to be refused. This object guards its fields and keeps the events of the call in order.
  */
 final class DeferredCall<Q> extends ServerCall.Listener<Q> {
-    private static final Executor LATER = CompletableFuture.delayedExecutor(25, TimeUnit.MILLISECONDS);
+    /** Names the pool, because with up to two processors the default of Java 21 starts a thread for each task. */
+    private static final Executor LATER =
+            CompletableFuture.delayedExecutor(25, TimeUnit.MILLISECONDS, ForkJoinPool.commonPool());
 
     private final ServerCall<Q, ?> call;
     private final BooleanSupplier isDue;

@@ -129,9 +129,17 @@ public final class LeaderRouter {
         });
     }
 
-    /** Reads the state of this node, which can be older than that of the leader. */
+    /**
+     * Reads the state of this node, which can be older than that of the leader. The permission is confirmed afterwards,
+     * because the read can have waited for a snapshot with other permissions (invariant I9).
+     */
     public <A> void readHere(MethodDescriptor<?, A> method, StreamObserver<A> out, Supplier<A> read) {
-        answer(method, out, readHere(read));
+        Context request = Context.current();
+        answer(method, out, readHere(() -> {
+            A response = read.get();
+            var unused = peers.access().confirm(request);
+            return response;
+        }));
     }
 
     /** Reads the state of this node, for an answer that needs more than that. */

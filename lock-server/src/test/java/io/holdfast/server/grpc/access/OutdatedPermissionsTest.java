@@ -2,8 +2,12 @@ package io.holdfast.server.grpc.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.holdfast.server.grpc.Requests;
 import io.holdfast.server.grpc.TestDoor;
@@ -16,9 +20,13 @@ import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.LockServiceGrpc;
+import io.holdfast.v1.WatchRequest;
+import io.holdfast.v1.WatchResponse;
+import io.holdfast.v1.WatchServiceGrpc;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -145,5 +153,56 @@ class OutdatedPermissionsTest {
         assertThat(status.getNodeId()).isEqualTo("n1");
         assertThat(status.getDigest()).isEmpty();
         assertThat(status.getLeases()).isZero();
+    }
+
+    @Test
+    void a_stale_read_is_judged_by_the_permissions_of_the_state_that_it_reads() throws Exception {
+        Future<?> answer;
+        // Keeps readers waiting, as the installation of a snapshot does.
+        synchronized (follower.store) {
+            answer = LockServiceGrpc.newFutureStub(follower.channel)
+                    .listLocks(ListLocksRequest.newBuilder().setStale(true).build());
+            await().until(() -> Thread.getAllStackTraces().keySet().stream()
+                    .anyMatch(it -> it.getName().startsWith("holdfast-read") && it.getState() == Thread.State.BLOCKED));
+            PermissionCases.change(follower, ofFollower, REQUIRE);
+        }
+
+        assertThatThrownBy(answer::get).hasMessageContaining("requires an access token");
+    }
+
+    @Test
+    void a_call_that_was_opened_early_does_not_keep_a_removed_token() throws Exception {
+        String token = new PermissionCases.Row(Permission.WATCH, false).token();
+        CompletableFuture<String> outcome = new CompletableFuture<>();
+        ClientCall<WatchRequest, WatchResponse> watch =
+                leader.channel.newCall(WatchServiceGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        watch.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(WatchResponse message) {
+                        outcome.complete("served");
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        outcome.complete(status.getDescription());
+                    }
+                },
+                AccessControl.headers(token));
+        watch.request(1);
+        // The headers leave with the next call, which the node handles after them.
+        assertThat(outcome(acquire(leader, new Metadata()))).isEqualTo("granted");
+
+        PermissionCases.change(
+                leader,
+                ofLeader,
+                ChangeAccessRequest.newBuilder()
+                        .setRemoveToken(PermissionCases.token("p" + Permission.WATCH_VALUE + "-orders", token))
+                        .build());
+        ofLeader.recheckStreams();
+        watch.sendMessage(WatchRequest.newBuilder().setPrefix("orders/").build());
+        watch.halfClose();
+
+        assertThat(outcome.get()).contains("the access token of the request is not valid");
     }
 }
