@@ -106,7 +106,12 @@ class BackupIT {
     /** A single node has no majority and applies nothing, so it shows exactly the restored state. */
     private static void assertStartsFromBackup(NodeProcess node, Past past) {
         node.start();
-        await().atMost(PATIENCE).until(() -> node.wire().statusWithDigest().isPresent());
+        // It shows its digest when it has given up waiting for a leader.
+        await().atMost(PATIENCE)
+                .until(() -> node.wire()
+                        .statusWithDigest()
+                        .filter(it -> !it.getDigest().isEmpty())
+                        .isPresent());
         GetNodeStatusResponse status = node.wire().statusWithDigest().orElseThrow();
         assertThat(status.getDigest())
                 .as("digest of " + node.id())

@@ -57,6 +57,11 @@ final class RunIT {
                 nodeFolder.resolve("n1.yaml"), ConfigText.of("test", "n1", nodeFolder.resolve("n1"), List.of(member)));
         node = Node.start(ConfigFile.load(file), reason -> {});
         endpoint = member.client().toString();
+        // Revocations need more than the first feature level.
+        try (HoldfastClient client = HoldfastClient.connect(endpoint)) {
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> client.admin().nodes().nodes().getFirst().featureLevel() > 1);
+        }
     }
 
     @AfterAll

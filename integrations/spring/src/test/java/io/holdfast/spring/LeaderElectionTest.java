@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.Owner;
 import io.holdfast.client.TokenCheck;
 import io.holdfast.testing.RealHoldfast;
@@ -107,7 +108,9 @@ class LeaderElectionTest {
         awaitLast(first, OnGrantedEvent.class);
         long token = candidate(first).token;
 
-        client.holds().revoke("reports", token, Duration.ofHours(1), "repair", "ops");
+        await().atMost(Duration.ofSeconds(60))
+                .ignoreException(HoldfastException.FeatureLevelTooLow.class)
+                .untilAsserted(() -> client.holds().revoke("reports", token, Duration.ofHours(1), "repair", "ops"));
 
         await().atMost(Duration.ofSeconds(60))
                 .until(() -> candidate(first).events.stream().anyMatch(OnRevokedEvent.class::isInstance));
