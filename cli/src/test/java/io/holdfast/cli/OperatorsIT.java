@@ -267,7 +267,7 @@ final class OperatorsIT {
         MemberConfig self = new MemberConfig("n1", FreePort.next(), FreePort.next());
         String at = self.client().toString();
         Path lost = Files.writeString(
-                folder.resolve("lost.yaml"), ConfigText.of("test", "n1", folder.resolve("lost"), List.of(self)));
+                folder.resolve("stopped.yaml"), ConfigText.of("test", "n1", folder.resolve("stopped"), List.of(self)));
         Path next = Files.writeString(
                 folder.resolve("next.yaml"), ConfigText.of("test", "n1", folder.resolve("next"), List.of(self)));
         String file = folder.resolve("rescued.zip").toString();

@@ -113,11 +113,11 @@ public final class ClusterCommand {
     public static JsonObject json(ClusterStatus status) {
         return new JsonObject()
                 .put("cluster", status.cluster())
-                .put("clusterId", status.clusterId())
                 .put("leader", status.leader().orElse(""))
                 .put("term", status.term())
                 .put("problems", ClusterProblems.of(status))
-                .put("nodes", status.nodes().stream().map(ClusterCommand::json).toList());
+                .put("nodes", status.nodes().stream().map(ClusterCommand::json).toList())
+                .put("clusterId", status.clusterId());
     }
 
     private static JsonObject json(ClusterStatus.Node node) {
