@@ -151,7 +151,7 @@ public final class RedisPort implements AutoCloseable {
                 subscriptions.messagesLost();
                 onPublisher(() -> {
                     isOverrun.set(false);
-                    subscriptions.messagesLost(); // also those that have subscribed meanwhile
+                    subscriptions.messagesLost(); // includes clients that subscribed meanwhile
                 });
             }
             return;

@@ -17,7 +17,7 @@ public final class HolderCommands {
     private HolderCommands() {}
 
     /**
-     * Tells whether a command can only renew or release, whoever sends it.
+     * Tells whether a command can only renew or release, for any sender.
      *
      * @param command its name and arguments
      * @return whether it changes an expiry or deletes, or is a transaction of such commands

@@ -447,7 +447,7 @@ public final class Keyspace {
         budget.chargeWork(elements);
         long bytes = ELEMENT_REPLY_BYTES * elements;
         budget.chargeMemory(bytes);
-        budget.releaseMemory(bytes); // whoever keeps the reply charges it
+        budget.releaseMemory(bytes); // the code that keeps the reply charges it
     }
 
     /** Charges a new string that replaces the value of a key. The request also holds the value that it found first. */

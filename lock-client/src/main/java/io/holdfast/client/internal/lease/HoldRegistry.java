@@ -286,7 +286,7 @@ public final class HoldRegistry {
                         .toList();
     }
 
-    /** {@return the locks that this client has obtained for an owner, without those that have ended} */
+    /** {@return the locks that this client has obtained for an owner, without the ended ones} */
     public synchronized List<LocalHold> locksOf(Owner owner) {
         OwnerState state = owners.get(owner);
         return state == null
