@@ -19,7 +19,8 @@
     <module>lock-protocol</module>
     <module>lock-core</module>
     <module>ratis-statemachine</module>
-    <module>redis-door</module>
+    <module>doors/api</module>
+    <module>doors/redis</module>
     <module>lock-server</module>
     <module>lock-client</module>
     <module>lock-testing</module>
@@ -153,6 +154,11 @@
       <dependency>
         <groupId>io.holdfast</groupId>
         <artifactId>ratis-statemachine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.holdfast</groupId>
+        <artifactId>door-api</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

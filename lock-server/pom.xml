@@ -22,6 +22,10 @@
     </dependency>
     <dependency>
       <groupId>io.holdfast</groupId>
+      <artifactId>door-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.holdfast</groupId>
       <artifactId>redis-door</artifactId>
     </dependency>
     <dependency>
@@ -152,7 +156,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>Of our modules, lock-server depends on ratis-statemachine (and through it lock-core), lock-protocol and redis-door only</message>
+                  <message>Of our modules, lock-server depends on ratis-statemachine (and through it lock-core), lock-protocol and the doors only</message>
                   <searchTransitive>true</searchTransitive>
                   <excludes>
                     <exclude>io.holdfast:*:*:*:compile</exclude>
@@ -163,7 +167,8 @@
                     <include>io.holdfast:ratis-statemachine</include>
                     <include>io.holdfast:lock-core</include>
                     <include>io.holdfast:lock-protocol</include>
-                    <include>io.holdfast:redis-door</include>
+                    <include>io.holdfast:door-api</include>
+                    <include>io.holdfast:*-door</include>
                   </includes>
                 </bannedDependencies>
               </rules>

@@ -8,7 +8,7 @@ import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.wire.HarnessToken;
 import io.holdfast.jepsen.wire.RedisLine;
 import io.holdfast.jepsen.wire.WireConnection;
-import io.holdfast.server.grpc.convert.StatusMapper;
+import io.holdfast.server.error.StatusMapper;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.CloseSessionRequest;

@@ -5,7 +5,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import io.holdfast.server.grpc.LocalCall;
+import io.holdfast.server.api.LocalCall;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;

@@ -1,12 +1,12 @@
 package io.holdfast.server.http;
 
 import io.grpc.ServerServiceDefinition;
+import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.HostPort;
-import io.holdfast.server.grpc.access.ClientLimits;
-import io.holdfast.server.grpc.access.ConnectionBuffers;
-import io.holdfast.server.grpc.access.DoorSecurity;
-import io.holdfast.server.grpc.access.LimitedServerChannel;
 import io.holdfast.server.metrics.StatusPages;
+import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.net.ConnectionBuffers;
+import io.holdfast.server.net.LimitedServerChannel;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;

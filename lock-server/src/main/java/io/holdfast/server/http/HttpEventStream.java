@@ -6,7 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.ServerMethodDefinition;
 import io.holdfast.core.model.Bounds.Violation;
-import io.holdfast.server.grpc.convert.ApiException;
+import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.WatchEvent;
 import io.holdfast.v1.WatchRequest;
 import io.holdfast.v1.WatchResponse;

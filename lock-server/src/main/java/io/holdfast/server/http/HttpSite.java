@@ -2,7 +2,7 @@ package io.holdfast.server.http;
 
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.holdfast.server.grpc.access.DoorSecurity;
+import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.metrics.StatusPages;
 import java.util.List;
 import java.util.Map;

@@ -15,7 +15,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.util.JsonFormat;
-import io.holdfast.server.grpc.convert.ApiException;
+import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.ErrorReason;
 import java.io.IOException;
 import java.util.List;

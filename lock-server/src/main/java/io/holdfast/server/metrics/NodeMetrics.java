@@ -1,6 +1,6 @@
 package io.holdfast.server.metrics;
 
-import io.holdfast.server.grpc.leader.Cluster;
+import io.holdfast.server.routing.Cluster;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;

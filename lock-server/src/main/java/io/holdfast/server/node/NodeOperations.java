@@ -1,15 +1,15 @@
 package io.holdfast.server.node;
 
+import io.holdfast.server.api.Operations;
+import io.holdfast.server.api.Operations.PinnedSnapshot;
+import io.holdfast.server.api.Operations.SnapshotTaken;
 import io.holdfast.server.backup.BackupManifest;
-import io.holdfast.server.grpc.Operations;
-import io.holdfast.server.grpc.Operations.PinnedSnapshot;
-import io.holdfast.server.grpc.Operations.SnapshotTaken;
-import io.holdfast.server.grpc.convert.OperationRefusedException;
-import io.holdfast.server.grpc.convert.OperationRefusedException.Why;
-import io.holdfast.server.grpc.leader.Cluster;
+import io.holdfast.server.error.OperationRefusedException;
+import io.holdfast.server.error.OperationRefusedException.Why;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.proposer.NoAnswerException;
+import io.holdfast.server.routing.Cluster;
 import io.holdfast.statemachine.ratis.RaftNode;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.members.MembershipResult;

@@ -1,8 +1,8 @@
 package io.holdfast.server.node;
 
-import io.holdfast.server.grpc.access.AccessControl;
-import io.holdfast.server.grpc.leader.Cluster;
-import io.holdfast.server.grpc.principal.AccessKeyspace;
+import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.AccessKeyspace;
+import io.holdfast.server.routing.Cluster;
 import io.holdfast.statemachine.ratis.RaftNode;
 import java.io.IOException;
 import java.time.Duration;

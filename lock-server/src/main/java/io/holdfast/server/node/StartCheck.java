@@ -1,9 +1,9 @@
 package io.holdfast.server.node;
 
+import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ServerConfig;
-import io.holdfast.server.grpc.access.DoorSecurity;
 import io.holdfast.server.tls.TlsProblems;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.holdfast.server.redis;
 import io.grpc.Context;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
-import io.holdfast.server.grpc.convert.StatusMapper;
+import io.holdfast.server.error.StatusMapper;
 import io.holdfast.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -13,7 +13,7 @@ import io.holdfast.core.model.SessionId;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.RedisCommand;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
-import io.holdfast.server.grpc.principal.AccessKeyspace;
+import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.ChangeAccessRequest;
 import java.util.ArrayList;

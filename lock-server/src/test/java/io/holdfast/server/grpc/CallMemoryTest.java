@@ -14,6 +14,8 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
+import io.holdfast.server.api.GrpcConfig;
+import io.holdfast.server.api.StrictRequests;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.CallAnswers;

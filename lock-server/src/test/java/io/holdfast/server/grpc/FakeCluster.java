@@ -1,6 +1,6 @@
 package io.holdfast.server.grpc;
 
-import io.holdfast.server.grpc.leader.Cluster;
+import io.holdfast.server.routing.Cluster;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

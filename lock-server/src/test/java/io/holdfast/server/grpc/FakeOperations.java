@@ -1,8 +1,9 @@
 package io.holdfast.server.grpc;
 
+import io.holdfast.server.api.Operations;
 import io.holdfast.server.backup.BackupManifest;
-import io.holdfast.server.grpc.leader.Cluster;
 import io.holdfast.server.health.Health;
+import io.holdfast.server.routing.Cluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,9 +18,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Operations that only record their calls, and answer as the test defines. Thread safe. */
-final class FakeOperations implements Operations {
+public final class FakeOperations implements Operations {
     final List<String> asked = Collections.synchronizedList(new ArrayList<>());
-    final AtomicInteger pinned = new AtomicInteger();
+    public final AtomicInteger pinned = new AtomicInteger();
 
     /** The answer to the next call. */
     volatile CompletableFuture<List<Cluster.Member>> members = CompletableFuture.completedFuture(List.of());
@@ -27,14 +28,14 @@ final class FakeOperations implements Operations {
     volatile CompletableFuture<String> leader = CompletableFuture.completedFuture("n2");
     volatile CompletableFuture<SnapshotTaken> snapshot =
             CompletableFuture.completedFuture(new SnapshotTaken(3, 42, true, 1_000));
-    volatile @Nullable IOException backupFailure;
+    public volatile @Nullable IOException backupFailure;
     private volatile @Nullable BackupManifest manifest;
     private volatile @Nullable Path folder;
 
     volatile Health health = new Health("n1", true, Optional.of("n1"), List.of());
 
     /** Has something to back up. */
-    void holds(BackupManifest what, Path where) {
+    public void holds(BackupManifest what, Path where) {
         manifest = what;
         folder = where;
     }

@@ -6,7 +6,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
-import io.holdfast.server.grpc.principal.NodeKeyspaces;
+import io.holdfast.server.access.NodeKeyspaces;
 import io.holdfast.server.proposer.ReplicatedStore;
 import java.time.Duration;
 import java.util.ArrayList;

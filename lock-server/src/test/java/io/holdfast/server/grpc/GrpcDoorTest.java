@@ -25,6 +25,8 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.SessionId;
+import io.holdfast.server.api.ClusterEndpoint;
+import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.ClusterServiceGrpc;

@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.holdfast.server.grpc.Operations.SnapshotTaken;
-import io.holdfast.server.grpc.convert.OperationRefusedException;
-import io.holdfast.server.grpc.convert.OperationRefusedException.Why;
-import io.holdfast.server.grpc.leader.Cluster;
+import io.holdfast.server.api.GrpcConfig;
+import io.holdfast.server.api.Operations.SnapshotTaken;
+import io.holdfast.server.error.OperationRefusedException;
+import io.holdfast.server.error.OperationRefusedException.Why;
 import io.holdfast.server.proposer.NoAnswerException;
+import io.holdfast.server.routing.Cluster;
 import io.holdfast.v1.AddMemberRequest;
 import io.holdfast.v1.ListMembersRequest;
 import io.holdfast.v1.ListMembersResponse;

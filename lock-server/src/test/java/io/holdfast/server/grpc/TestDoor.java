@@ -8,11 +8,13 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.StatusProto;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.api.GrpcConfig;
+import io.holdfast.server.api.Identity;
+import io.holdfast.server.api.convert.WatchEncoder;
 import io.holdfast.server.config.HostPort;
-import io.holdfast.server.grpc.access.DoorSecurity;
-import io.holdfast.server.grpc.convert.WatchEncoder;
-import io.holdfast.server.grpc.leader.Cluster;
 import io.holdfast.server.metrics.NodeMetrics;
+import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.watch.WatchConfig;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.v1.ClusterServiceGrpc;
@@ -34,7 +36,7 @@ public final class TestDoor implements AutoCloseable {
     static final WatchConfig WATCH = new WatchConfig(5, 8, 64);
 
     public final FakeStore store = new FakeStore();
-    final FakeOperations operations = new FakeOperations();
+    public final FakeOperations operations = new FakeOperations();
     public final WatchHub hub = new WatchHub(WATCH, new WatchEncoder(), System::nanoTime);
     public final FakeCluster cluster;
     final String nodeId;
@@ -109,7 +111,7 @@ public final class TestDoor implements AutoCloseable {
         return SessionServiceGrpc.newBlockingStub(channel);
     }
 
-    ClusterServiceGrpc.ClusterServiceBlockingStub status() {
+    public ClusterServiceGrpc.ClusterServiceBlockingStub status() {
         return ClusterServiceGrpc.newBlockingStub(channel);
     }
 

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.server.grpc.convert.ApiException;
+import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.GetSessionRequest;
 import io.holdfast.v1.GetWaitRequest;

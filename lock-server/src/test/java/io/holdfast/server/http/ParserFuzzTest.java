@@ -12,7 +12,7 @@ import io.holdfast.redis.value.RedisReply;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.HostPort;
-import io.holdfast.server.grpc.convert.ApiException;
+import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.AcquireRequest;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.nio.file.Files;

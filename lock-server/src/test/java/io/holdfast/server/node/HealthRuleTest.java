@@ -2,10 +2,10 @@ package io.holdfast.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.server.grpc.leader.Cluster;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.health.Trouble.Kind;
+import io.holdfast.server.routing.Cluster;
 import io.holdfast.statemachine.disk.DiskState;
 import io.holdfast.statemachine.ratis.ClusterProgress;
 import java.time.Duration;

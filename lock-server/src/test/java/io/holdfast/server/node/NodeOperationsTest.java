@@ -3,9 +3,9 @@ package io.holdfast.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.server.grpc.convert.OperationRefusedException;
-import io.holdfast.server.grpc.leader.Cluster;
+import io.holdfast.server.error.OperationRefusedException;
 import io.holdfast.server.proposer.NoAnswerException;
+import io.holdfast.server.routing.Cluster;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.members.MembershipResult;
 import io.holdfast.statemachine.ratis.members.MembershipResult.Reason;

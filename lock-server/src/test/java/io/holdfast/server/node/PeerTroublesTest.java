@@ -3,8 +3,8 @@ package io.holdfast.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.server.config.ConfigFile;
-import io.holdfast.server.grpc.leader.Cluster;
 import io.holdfast.server.health.Trouble;
+import io.holdfast.server.routing.Cluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

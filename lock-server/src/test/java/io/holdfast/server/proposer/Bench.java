@@ -11,7 +11,7 @@ import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
-import io.holdfast.server.grpc.principal.NodeKeyspaces;
+import io.holdfast.server.access.NodeKeyspaces;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
 import java.time.Duration;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Context;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
-import io.holdfast.server.grpc.convert.ApiException;
+import io.holdfast.server.error.ApiException;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.v1.ErrorReason;
 import java.util.ArrayList;

@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.redis.server.RedisDoor;
 import io.holdfast.redis.server.Subscriptions;
+import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.AuditLog;
+import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.access.PermissionCases;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.grpc.TestDoor;
-import io.holdfast.server.grpc.access.AccessControl;
-import io.holdfast.server.grpc.access.AuditLog;
-import io.holdfast.server.grpc.access.DoorSecurity;
-import io.holdfast.server.grpc.access.PermissionCases;
 import io.holdfast.server.node.Node;
 import io.holdfast.server.node.TestNode;
 import io.holdfast.v1.AccessRule.Permission;

@@ -1,0 +1,344 @@
+package io.holdfast.server.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.MetadataUtils;
+import io.holdfast.core.LockTable;
+import io.holdfast.server.error.ApiException;
+import io.holdfast.server.net.ClientLimits;
+import io.holdfast.v1.ErrorReason;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
+import javax.naming.ldap.Rdn;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out who sends a request: by an access token, a client certificate, or the secret of the nodes. Thread safe.
+ *
+ * <p>The node that receives a request checks its permissions. It forwards the request to the leader together with the name of the principal, which the leader checks again.
+ * It also names the revision of the permissions that it has used. If the leader has newer ones, the node waits for them
+ * and checks the request again, so that forwarding never adds a right.
+ */
+public final class AccessControl {
+    /** Marks a request that another node forwards. */
+    public static final Metadata.Key<String> FORWARDED_BY = key("holdfast-forwarded");
+
+    private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
+    private static final Metadata.Key<String> NODE_SECRET = key("holdfast-node-secret");
+    private static final Metadata.Key<String> PRINCIPAL = key("holdfast-principal");
+    private static final Metadata.Key<String> REVISION = key("holdfast-access-revision");
+
+    /** Is not set for the node's own calls. */
+    private static final CallOptions.Key<Forwarding> FORWARDING = CallOptions.Key.create("holdfast-forwarding");
+
+    private record Forwarding(Caller caller, long revision) {}
+
+    private static final String SCHEME = "Bearer ";
+
+    private final Optional<AccessTokens> tokens;
+    private final AuditLog audit;
+    private final ClientLimits limits;
+    private final Set<CheckedCall<?, ?>> streams = ConcurrentHashMap.newKeySet();
+    private volatile AccessPolicy policy = AccessPolicy.NONE;
+    private volatile BooleanSupplier isKnown = () -> true;
+    private volatile Duration maxWait = Duration.ZERO;
+
+    // Only for the thread that calls recheckStreams.
+    private Object checkedPolicy = AccessPolicy.NONE;
+    private Object checkedTokens = "";
+
+    /**
+     * Creates it for a cluster without principals, until {@link #update} reports some.
+     *
+     * @param tokens the content of the file {@code access.tokens}; a client with one of them can do everything
+     * @param audit records refusals and administration
+     * @param limits limits for each client
+     */
+    public AccessControl(Optional<AccessTokens> tokens, AuditLog audit, ClientLimits limits) {
+        this.tokens = tokens;
+        this.audit = audit;
+        this.limits = limits;
+    }
+
+    /** Creates it without limits for clients. */
+    public AccessControl(Optional<AccessTokens> tokens, AuditLog audit) {
+        this(tokens, audit, ClientLimits.NONE);
+    }
+
+    private static Metadata.Key<String> key(String name) {
+        return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+    }
+
+    /** {@return headers that contain a token} */
+    public static Metadata headers(String token) {
+        Metadata headers = new Metadata();
+        headers.put(AUTHORIZATION, SCHEME + token);
+        return headers;
+    }
+
+    /** Takes over the permissions in the replicated state. */
+    public void update(LockTable table) {
+        policy = AccessKeyspace.of(table).policy();
+    }
+
+    /**
+     * Refuses requests while the permissions in the state of this node can be outdated (invariant I9).
+     *
+     * @param condition tells quickly whether the node knows the permissions
+     * @param wait how long a gRPC or HTTP request waits for that
+     */
+    public void closeUntil(BooleanSupplier condition, Duration wait) {
+        isKnown = condition;
+        maxWait = wait;
+    }
+
+    /** {@return whether this node can decide who may do what} */
+    public boolean knowsPermissions() {
+        return isKnown.getAsBoolean();
+    }
+
+    /** {@return whether the state of this node has ever had a principal} */
+    public boolean hasHadPrincipals() {
+        return policy.revision() > 0;
+    }
+
+    Duration maxWait() {
+        return maxWait;
+    }
+
+    AccessPolicy policy() {
+        return policy;
+    }
+
+    /** {@return whether {@link #identify} can decide now} */
+    boolean canIdentify(Metadata headers, @Nullable SSLSession tls) {
+        if (knowsPermissions()) {
+            return true;
+        }
+        // The file access.tokens does not depend on the log: it accepts its tokens, and refuses clients without
+        // credentials.
+        String authorization = headers.get(AUTHORIZATION);
+        return authorization != null
+                ? byAuthorization(authorization, AccessPolicy.NONE).isPresent()
+                : tokens.isPresent()
+                        && !headers.containsKey(NODE_SECRET)
+                        && (tls == null || commonName(tls).isEmpty());
+    }
+
+    static boolean hasToken(Metadata headers) {
+        return headers.containsKey(AUTHORIZATION);
+    }
+
+    private static ApiException notKnown() {
+        return ApiException.because(
+                ErrorReason.NO_LEADER,
+                "this node has not caught up with a leader since its start, so it does not know the permissions;"
+                        + " try again, or ask another node");
+    }
+
+    /** {@return the limits for each client} */
+    public ClientLimits limits() {
+        return limits;
+    }
+
+    /** {@return the record of refusals and administration} */
+    public AuditLog audit() {
+        return audit;
+    }
+
+    /**
+     * Finds out who sends a request.
+     *
+     * @param headers the headers of the request
+     * @param tls the encrypted connection; null if it is not encrypted
+     * @throws ApiException if the credentials are not valid, if there are none but requests need some, or with {@link
+     *     ErrorReason#NO_LEADER} if this node or the forwarding one does not know the permissions
+     */
+    public Caller identify(Metadata headers, @Nullable SSLSession tls) {
+        if (!canIdentify(headers, tls)) {
+            throw notKnown();
+        }
+        AccessPolicy now = policy;
+        String revision = headers.get(REVISION);
+        if (revision != null && !revision.equals(Long.toString(now.revision()))) {
+            throw ApiException.because(
+                    ErrorReason.NO_LEADER, "the permissions have just changed, and not all nodes know them; try again");
+        }
+        String secret = headers.get(NODE_SECRET);
+        if (secret != null && !now.nodeSecret().isEmpty() && isEqual(secret, now.nodeSecret())) {
+            String name = headers.get(PRINCIPAL);
+            return name == null
+                    ? Caller.NODE
+                    : now.byName(name)
+                            .orElseThrow(() -> denied("the principal '" + name + "' was deleted"))
+                            .forwarded();
+        }
+        if (isOpen()) {
+            return Caller.ANYBODY;
+        }
+        String authorization = headers.get(AUTHORIZATION);
+        if (authorization != null) {
+            return byAuthorization(authorization, now)
+                    .orElseThrow(() -> denied("the access token of the request is not valid"));
+        }
+        Optional<Caller> certified =
+                tls == null ? Optional.empty() : commonName(tls).flatMap(now::byName);
+        if (certified.isEmpty() && (tokens.isPresent() || now.isRequired())) {
+            throw noCredentials();
+        }
+        return certified.orElse(Caller.ANYBODY);
+    }
+
+    /** {@return whether another node has received the request from its client}. Without principals, nodes have no secret that proves it. */
+    boolean isForwarded(Metadata headers, Caller caller) {
+        return policy.nodeSecret().isEmpty()
+                ? headers.containsKey(FORWARDED_BY)
+                : caller.isForwarded() || caller.equals(Caller.NODE);
+    }
+
+    private Optional<Caller> byAuthorization(String header, AccessPolicy now) {
+        return header.regionMatches(true, 0, SCHEME, 0, SCHEME.length())
+                ? byToken(header.substring(SCHEME.length()).strip(), now)
+                : Optional.empty();
+    }
+
+    private Optional<Caller> byToken(String token, AccessPolicy now) {
+        return tokens.filter(it -> it.accepts(token))
+                .map(it -> Caller.OPERATOR)
+                .or(() -> now.byTokenHash(ByteString.copyFrom(AccessTokens.digest(token))));
+    }
+
+    /**
+     * Finds out who has an access token.
+     *
+     * @return the caller; empty if the token is not valid
+     */
+    public Optional<Caller> byToken(String token) {
+        return byToken(token, policy);
+    }
+
+    /** {@return whether no request needs credentials, and nobody has any} */
+    public boolean isOpen() {
+        return tokens.isEmpty() && policy.isEmpty();
+    }
+
+    /** {@return the caller of a connection without credentials; empty if requests need some} */
+    public Optional<Caller> withoutCredentials() {
+        return tokens.isPresent() || policy.isRequired() ? Optional.empty() : Optional.of(Caller.ANYBODY);
+    }
+
+    private static boolean isEqual(String one, String other) {
+        return MessageDigest.isEqual(one.getBytes(UTF_8), other.getBytes(UTF_8));
+    }
+
+    private static ApiException noCredentials() {
+        return denied("this cluster requires an access token, and the request has none");
+    }
+
+    private static ApiException denied(String reason) {
+        return ApiException.because(ErrorReason.ACCESS_DENIED, reason);
+    }
+
+    /** {@return the common name in the certificate of a client; empty if it showed none} */
+    private static Optional<String> commonName(SSLSession tls) {
+        try {
+            for (Rdn part : new LdapName(tls.getPeerPrincipal().getName()).getRdns()) {
+                if (part.getType().equalsIgnoreCase("CN")) {
+                    return Optional.of(part.getValue().toString());
+                }
+            }
+        } catch (SSLPeerUnverifiedException | InvalidNameException e) {
+            return Optional.empty();
+        }
+        return Optional.empty();
+    }
+
+    /** Checks the permissions for each request of a service. */
+    public ServerServiceDefinition secure(ServerServiceDefinition service) {
+        return ServerInterceptors.intercept(service, new PermissionCheck(this));
+    }
+
+    /**
+     * Confirms that a request may run now.
+     *
+     * @param request the context in which the request runs
+     * @return the options for a call that forwards it
+     * @throws RuntimeException an error of the API, if the request must not run now
+     */
+    public CallOptions confirm(Context request) {
+        // Read first: if the permissions change during the check, the leader sees the older revision.
+        long revision = policy.revision();
+        Admission admission = Admission.CURRENT.get(request);
+        if (admission == null && !knowsPermissions()) {
+            throw notKnown();
+        }
+        Caller caller = admission == null
+                ? withoutCredentials().orElseThrow(AccessControl::noCredentials)
+                : admission.confirm();
+        return CallOptions.DEFAULT.withOption(FORWARDING, new Forwarding(caller, revision));
+    }
+
+    /** {@return an interceptor that proves to other nodes that a call comes from a node} */
+    public ClientInterceptor nodeCredentials() {
+        return new ClientInterceptor() {
+            @Override
+            public <Q, A> ClientCall<Q, A> interceptCall(
+                    MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+                Forwarding forwarding = options.getOption(FORWARDING);
+                String principal = forwarding == null ? "" : forwarding.caller().principal();
+                // The token of this node would give a principal all rights at a node that does not know the secret.
+                Metadata headers = tokens.filter(it -> principal.isEmpty())
+                        .map(it -> headers(it.own()))
+                        .orElseGet(Metadata::new);
+                if (forwarding != null) {
+                    headers.put(REVISION, Long.toString(forwarding.revision()));
+                }
+                String secret = policy.nodeSecret();
+                if (!secret.isEmpty()) {
+                    headers.put(NODE_SECRET, secret);
+                    if (!principal.isEmpty()) {
+                        headers.put(PRINCIPAL, principal);
+                    }
+                }
+                return MetadataUtils.newAttachHeadersInterceptor(headers).interceptCall(method, options, next);
+            }
+        };
+    }
+
+    void opened(CheckedCall<?, ?> stream) {
+        streams.add(stream);
+    }
+
+    void ended(CheckedCall<?, ?> stream) {
+        streams.remove(stream);
+    }
+
+    /** Ends the streams whose callers have lost their permission. Must be called regularly, by one thread at a time. */
+    public void recheckStreams() {
+        AccessPolicy now = policy;
+        Object content = tokens.map(AccessTokens::content).orElse("");
+        if (now != checkedPolicy || content != checkedTokens) {
+            checkedPolicy = now;
+            checkedTokens = content;
+            streams.forEach(CheckedCall::recheck);
+        }
+    }
+}

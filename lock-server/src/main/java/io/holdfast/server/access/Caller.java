@@ -1,0 +1,96 @@
+package io.holdfast.server.access;
+
+import io.grpc.Context;
+import io.holdfast.v1.AccessRule;
+import io.holdfast.v1.AccessRule.Permission;
+import java.util.List;
+
+/**
+ * The sender of a request.
+ *
+ * @param name the principal; empty if the request has no credentials
+ * @param rules the permissions
+ * @param isForwarded whether another node received the request from this caller
+ */
+public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
+    /** The caller of the present request. */
+    public static final Context.Key<Caller> CURRENT = Context.key("holdfast-caller");
+
+    private static final List<AccessRule> EVERYTHING =
+            List.of(AccessRule.newBuilder().setPermission(Permission.ADMIN).build());
+
+    /** Another node, or this one. */
+    public static final Caller NODE = new Caller("", EVERYTHING, true);
+
+    /** A request without credentials, while none are required. */
+    public static final Caller ANYBODY = new Caller("", EVERYTHING, false);
+
+    /** A request that was refused because of its credentials. */
+    public static final Caller UNKNOWN = new Caller("", List.of(), false);
+
+    /** A request with a token from the file {@code access.tokens}. */
+    public static final Caller OPERATOR = new Caller("(access.tokens)", EVERYTHING, false);
+
+    /** Copies the list. */
+    public Caller {
+        rules = List.copyOf(rules);
+    }
+
+    /** {@return the name of the principal; empty if the caller is none} */
+    public String principal() {
+        return equals(OPERATOR) ? "" : name;
+    }
+
+    /** {@return the name of the principal that sends the present request; empty if it is none} */
+    public static String currentPrincipal() {
+        Caller caller = CURRENT.get();
+        return caller == null ? "" : caller.principal();
+    }
+
+    /** {@return the same caller, whose request another node has forwarded} */
+    public Caller forwarded() {
+        return new Caller(name, rules, true);
+    }
+
+    /**
+     * Checks a permission.
+     *
+     * @param wanted the permission
+     * @param prefix the name of a lock, or the beginning of the names of several; empty for all locks
+     */
+    public boolean can(Permission wanted, String prefix) {
+        for (AccessRule rule : rules) {
+            if (includes(rule.getPermission(), wanted) && prefix.startsWith(rule.getPrefix())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** {@return whether there is any lock for which the caller has a permission} */
+    public boolean canSomewhere(Permission wanted) {
+        return rules.stream().anyMatch(rule -> includes(rule.getPermission(), wanted));
+    }
+
+    /** {@return whether the caller can do everything} */
+    public boolean isAdministrator() {
+        return can(Permission.ADMIN, "");
+    }
+
+    /** {@return the beginnings of the names of all locks for which the caller has a permission} */
+    public List<String> prefixes(Permission wanted) {
+        return rules.stream()
+                .filter(rule -> includes(rule.getPermission(), wanted))
+                .map(AccessRule::getPrefix)
+                .distinct()
+                .toList();
+    }
+
+    private static boolean includes(Permission given, Permission wanted) {
+        return given == wanted
+                || given == Permission.ADMIN
+                || (wanted == Permission.READ
+                        && given != Permission.PERMISSION_UNSPECIFIED
+                        && given != Permission.UNRECOGNIZED);
+    }
+}

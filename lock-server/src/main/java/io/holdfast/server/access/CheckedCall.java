@@ -1,0 +1,135 @@
+package io.holdfast.server.access;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.server.error.StatusMapper;
+import io.holdfast.v1.ErrorReason;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A call whose caller is known. Checks each request, and hides the ids of other clients in the responses.
+ *
+ * <p>This object guards its fields and the responses, because {@link #recheck} can end a call at any time.
+ */
+final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implements Admission {
+    private final AccessControl access;
+    private final Metadata headers;
+    private final MethodPermissions.Rule rule;
+    private Caller caller;
+    private AccessPolicy confirmedBy;
+    private @Nullable Object request;
+    private ServerCall.@Nullable Listener<Q> handler;
+    private boolean isClosed;
+
+    CheckedCall(ServerCall<Q, A> call, AccessControl access, Metadata headers, Caller caller, AccessPolicy policy) {
+        super(call);
+        this.access = access;
+        this.headers = headers;
+        this.caller = caller;
+        this.confirmedBy = policy;
+        this.rule = MethodPermissions.of(call.getMethodDescriptor());
+    }
+
+    synchronized void start(ServerCall.Listener<Q> started) {
+        handler = started;
+    }
+
+    /**
+     * Checks a request before it is handled.
+     *
+     * @throws StatusRuntimeException if the caller does not have the permission
+     */
+    synchronized void check(Q message) {
+        // The client decides how long after the headers a request arrives. Its token may have been removed meanwhile.
+        boolean canBeOutdated = request != null || access.policy() != confirmedBy || caller.equals(Caller.OPERATOR);
+        request = message;
+        try {
+            if (canBeOutdated) {
+                caller = identifyAgain();
+            }
+            rule.require(caller, message);
+        } catch (RuntimeException e) {
+            StatusRuntimeException denied =
+                    StatusMapper.of(e, getMethodDescriptor().getFullMethodName());
+            if (StatusMapper.reason(denied).orElse(ErrorReason.ACCESS_DENIED) != ErrorReason.NO_LEADER) {
+                record(denied.getStatus(), ErrorReason.ACCESS_DENIED);
+            }
+            throw denied;
+        }
+    }
+
+    @Override
+    public synchronized Caller confirm() {
+        AccessPolicy now = access.policy();
+        if (now != confirmedBy && request != null) {
+            caller = identifyAgain();
+            rule.require(caller, request);
+            confirmedBy = now;
+        }
+        return caller;
+    }
+
+    private void record(Status status, ErrorReason reason) {
+        access.audit().record(caller, getAttributes(), getMethodDescriptor(), request, status, reason);
+    }
+
+    private Caller identifyAgain() {
+        try {
+            return access.identify(headers, getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+        } catch (RuntimeException e) {
+            throw StatusMapper.of(e, getMethodDescriptor().getFullMethodName());
+        }
+    }
+
+    /** Ends the call if its caller has lost the permission meanwhile. */
+    void recheck() {
+        ServerCall.Listener<Q> started;
+        synchronized (this) {
+            if (isClosed || request == null) {
+                return;
+            }
+            try {
+                caller = identifyAgain();
+                rule.require(caller, request);
+                return;
+            } catch (RuntimeException e) {
+                StatusRuntimeException denied =
+                        StatusMapper.of(e, getMethodDescriptor().getFullMethodName());
+                close(denied.getStatus(), Objects.requireNonNullElseGet(denied.getTrailers(), Metadata::new));
+                started = handler;
+            }
+        }
+        if (started != null) {
+            started.onCancel();
+        }
+    }
+
+    @Override
+    public synchronized void sendMessage(A response) {
+        if (!isClosed) {
+            super.sendMessage(
+                    caller.isForwarded() || caller.isAdministrator() ? response : OwnerPrivacy.hide(response, request));
+        }
+    }
+
+    @Override
+    public synchronized void close(Status status, Metadata trailers) {
+        if (isClosed) {
+            return;
+        }
+        isClosed = true;
+        access.ended(this);
+        ErrorReason reason = status.isOk()
+                ? ErrorReason.ERROR_REASON_UNSPECIFIED
+                : StatusMapper.reason(status.asRuntimeException(trailers)).orElse(ErrorReason.ERROR_REASON_UNSPECIFIED);
+        if (rule.isAudited() || reason == ErrorReason.ACCESS_DENIED) {
+            record(status, reason);
+        }
+        super.close(status, trailers);
+    }
+}

@@ -1,0 +1,78 @@
+package io.holdfast.server.access;
+
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettyServerBuilder;
+import io.holdfast.server.config.ConfigKeys;
+import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.tls.NodeCertificates;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** TLS and access control, for the ports of this node and for its connections to other nodes. Thread safe. */
+public final class DoorSecurity {
+    /** No encryption, and everybody can do everything. */
+    public static final DoorSecurity NONE = plain(new AccessControl(Optional.empty(), AuditLog.NONE));
+
+    private final Optional<NodeCertificates> certificates;
+    private final AccessControl access;
+
+    private DoorSecurity(Optional<NodeCertificates> certificates, AccessControl access) {
+        this.certificates = certificates;
+        this.access = access;
+    }
+
+    /** {@return access control without encryption} */
+    public static DoorSecurity plain(AccessControl access) {
+        return new DoorSecurity(Optional.empty(), access);
+    }
+
+    /**
+     * Reads the certificates, keys and access tokens that a configuration names.
+     *
+     * @param config the configuration
+     * @return the security of the node's ports and of its connections to other nodes
+     * @throws IOException if a file cannot be used; the message names its key and the file
+     */
+    public static DoorSecurity of(ServerConfig config) throws IOException {
+        Optional<Path> tokenFile = config.get(ConfigKeys.ACCESS_TOKENS);
+        Optional<AccessTokens> tokens = tokenFile.isEmpty() ? Optional.empty() : Optional.of(tokens(tokenFile.get()));
+        return new DoorSecurity(
+                NodeCertificates.of(config), new AccessControl(tokens, AuditLog.of(config), ClientLimits.of(config)));
+    }
+
+    /** {@return the certificates of this node; empty without encryption} */
+    public Optional<NodeCertificates> certificates() {
+        return certificates;
+    }
+
+    private static AccessTokens tokens(Path file) throws IOException {
+        try {
+            return AccessTokens.in(file);
+        } catch (IOException e) {
+            throw new IOException("access.tokens: " + e.getMessage(), e);
+        }
+    }
+
+    /** Requires the access tokens in a file, without TLS; for tests. */
+    public static DoorSecurity withTokens(Path file) throws IOException {
+        return plain(new AccessControl(Optional.of(tokens(file)), AuditLog.NONE));
+    }
+
+    /** {@return the check of credentials and permissions} */
+    public AccessControl access() {
+        return access;
+    }
+
+    /** Encrypts the connections of a server. */
+    public void secure(NettyServerBuilder server) {
+        certificates.ifPresent(it -> server.sslContext(it.grpcServerContext()));
+    }
+
+    /** Secures a connection to another node. */
+    public void secure(NettyChannelBuilder channel) {
+        certificates.ifPresentOrElse(it -> channel.sslContext(it.grpcClientContext()), channel::usePlaintext);
+        channel.intercept(access.nodeCredentials());
+    }
+}

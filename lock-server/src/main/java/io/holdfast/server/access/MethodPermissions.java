@@ -1,0 +1,190 @@
+package io.holdfast.server.access;
+
+import static io.holdfast.v1.AccessRule.Permission.ACQUIRE;
+import static io.holdfast.v1.AccessRule.Permission.ADMIN;
+import static io.holdfast.v1.AccessRule.Permission.READ;
+import static io.holdfast.v1.AccessRule.Permission.REVOKE;
+import static io.holdfast.v1.AccessRule.Permission.WATCH;
+
+import io.grpc.MethodDescriptor;
+import io.holdfast.server.error.ApiException;
+import io.holdfast.v1.AccessRule.Permission;
+import io.holdfast.v1.AccessServiceGrpc;
+import io.holdfast.v1.AcquireRequest;
+import io.holdfast.v1.CallServiceGrpc;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.GiveUpRequest;
+import io.holdfast.v1.InspectServiceGrpc;
+import io.holdfast.v1.KeepAliveRequest;
+import io.holdfast.v1.LockServiceGrpc;
+import io.holdfast.v1.OpenSessionRequest;
+import io.holdfast.v1.RenewLeasesRequest;
+import io.holdfast.v1.RenewRequest;
+import io.holdfast.v1.SessionServiceGrpc;
+import io.holdfast.v1.Want;
+import io.holdfast.v1.WatchServiceGrpc;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The permission that each method of the API needs. {@code docs/security.md} contains the same table, which a test compares. */
+public final class MethodPermissions {
+    private static final Map<String, Rule> RULES = new HashMap<>();
+    private static final Pattern UNLIMITED = Pattern.compile("(Renew|Release|GiveUp|Close|KeepAlive|CarryCalls).*");
+
+    /** A method between nodes, which is not in the table. */
+    private static final Rule UNKNOWN = new Rule(ADMIN, request -> List.of(""));
+
+    static {
+        on(READ, LockServiceGrpc.getGetLockMethod(), it -> it.getName());
+        on(READ, LockServiceGrpc.getListLocksMethod(), it -> it.getPrefix());
+        on(READ, LockServiceGrpc.getCheckTokenMethod(), it -> it.getName());
+        on(READ, InspectServiceGrpc.getGetWaitMethod(), it -> it.getName());
+        on(READ, InspectServiceGrpc.getGetHistoryMethod(), it -> it.getName());
+        on(READ, InspectServiceGrpc.getGetPastHoldersMethod(), it -> it.getName());
+        onAll(READ, InspectServiceGrpc.getListWaitsMethod());
+        onAll(READ, InspectServiceGrpc.getListTopLocksMethod());
+        onAll(READ, ClusterServiceGrpc.getListLimitsMethod());
+
+        on(WATCH, WatchServiceGrpc.getWatchMethod(), it -> it.hasName() ? it.getName() : it.getPrefix());
+
+        on(ACQUIRE, LockServiceGrpc.getAcquireMethod(), AcquireRequest::getName);
+        on(ACQUIRE, LockServiceGrpc.getGiveUpMethod(), GiveUpRequest::getName);
+        on(ACQUIRE, LockServiceGrpc.getReleaseMethod(), it -> it.getName());
+        on(ACQUIRE, LockServiceGrpc.getRenewMethod(), it -> it.getName());
+        on(ACQUIRE, LockServiceGrpc.getConvertMethod(), it -> it.getName());
+        on(ACQUIRE, LockServiceGrpc.getProclaimMethod(), it -> it.getName());
+        on(ACQUIRE, LockServiceGrpc.getHandOffMethod(), it -> it.getName());
+        onEach(
+                ACQUIRE,
+                LockServiceGrpc.getAcquireAllMethod(),
+                it -> it.getWantsList().stream().map(Want::getName).toList());
+        onEach(ACQUIRE, LockServiceGrpc.getGiveUpAllMethod(), it -> it.getNamesList());
+        onEach(ACQUIRE, LockServiceGrpc.getReleaseAllMethod(), it -> it.getNamesList());
+        onEach(ACQUIRE, SessionServiceGrpc.getRenewLeasesMethod(), MethodPermissions::names);
+        onEach(ACQUIRE, SessionServiceGrpc.getKeepAliveMethod(), (KeepAliveRequest it) -> names(it.getLeases()));
+
+        on(REVOKE, LockServiceGrpc.getRevokeMethod(), it -> it.getName());
+
+        onAll(ADMIN, SessionServiceGrpc.getListSessionsMethod());
+        onAll(ADMIN, ClusterServiceGrpc.getAddMemberMethod());
+        onAll(ADMIN, ClusterServiceGrpc.getRemoveMemberMethod());
+        onAll(ADMIN, ClusterServiceGrpc.getTransferLeadershipMethod());
+        onAll(ADMIN, ClusterServiceGrpc.getTakeSnapshotMethod());
+        onAll(ADMIN, ClusterServiceGrpc.getSetLimitMethod());
+        onAll(ADMIN, ClusterServiceGrpc.getBackupMethod());
+        onAll(ADMIN, AccessServiceGrpc.getListPrincipalsMethod());
+        onAll(ADMIN, AccessServiceGrpc.getChangeAccessMethod());
+
+        // Opening a session needs the permission for its namespace, or for any lock.
+        RULES.put(SessionServiceGrpc.getOpenSessionMethod().getFullMethodName(), new Rule(ACQUIRE, request -> {
+            String namespace = ((OpenSessionRequest) request).getNamespace();
+            return namespace.isEmpty() ? List.of() : List.of(namespace + "/");
+        }));
+
+        // A client that knows the id of a session may use it, and everybody may ask for the state of the nodes.
+        List.of(
+                        SessionServiceGrpc.getRenewSessionsMethod(),
+                        SessionServiceGrpc.getGetSessionMethod(),
+                        SessionServiceGrpc.getCloseSessionMethod(),
+                        ClusterServiceGrpc.getGetNodeStatusMethod(),
+                        ClusterServiceGrpc.getListNodeStatusesMethod(),
+                        ClusterServiceGrpc.getListMembersMethod(),
+                        AccessServiceGrpc.getGetCallerMethod(),
+                        CallServiceGrpc.getCarryCallsMethod()) // its calls are checked one by one
+                .forEach(method -> RULES.put(method.getFullMethodName(), Rule.NONE));
+    }
+
+    private MethodPermissions() {}
+
+    private static Collection<String> names(RenewLeasesRequest request) {
+        return request.getHoldsList().stream().map(RenewRequest::getName).toList();
+    }
+
+    private static <Q> void on(Permission permission, MethodDescriptor<Q, ?> method, Function<Q, String> name) {
+        onEach(permission, method, request -> List.of(name.apply(request)));
+    }
+
+    private static void onAll(Permission permission, MethodDescriptor<?, ?> method) {
+        onEach(permission, method, request -> List.of(""));
+    }
+
+    @SuppressWarnings("unchecked") // a method receives requests of its own type
+    private static <Q> void onEach(
+            Permission permission, MethodDescriptor<Q, ?> method, Function<Q, Collection<String>> names) {
+        RULES.put(method.getFullMethodName(), new Rule(permission, (Function<Object, Collection<String>>) names));
+    }
+
+    /** {@return whether a client can send only some requests of this kind in a second: not if it keeps or returns a lock with them} */
+    public static boolean isLimited(MethodDescriptor<?, ?> method) {
+        return !UNLIMITED.matcher(String.valueOf(method.getBareMethodName())).matches();
+    }
+
+    /** {@return whether a node answers a method while it does not know the permissions, so that tools can explain why} */
+    public static boolean explainsOutage(MethodDescriptor<?, ?> method) {
+        return Stream.of(ClusterServiceGrpc.getGetNodeStatusMethod(), ClusterServiceGrpc.getListNodeStatusesMethod())
+                .anyMatch(it -> it.getFullMethodName().equals(method.getFullMethodName()));
+    }
+
+    /** {@return the rule of a method; a method that is not in the table needs all permissions} */
+    static Rule of(MethodDescriptor<?, ?> method) {
+        boolean isReflection = "grpc.reflection.v1.ServerReflection".equals(method.getServiceName());
+        return isReflection ? Rule.NONE : RULES.getOrDefault(method.getFullMethodName(), UNKNOWN);
+    }
+
+    /** {@return the full names of the methods in the table, and the permission of each; PERMISSION_UNSPECIFIED if any caller can use it} */
+    static Map<String, Permission> table() {
+        Map<String, Permission> table = new HashMap<>();
+        RULES.forEach((method, rule) -> table.put(method, rule.permission()));
+        return table;
+    }
+
+    /**
+     * What a method needs.
+     *
+     * @param permission the permission; PERMISSION_UNSPECIFIED for none
+     * @param prefixes the locks for which a request needs it: names, or beginnings of names. If it returns none, the caller needs the permission for any lock
+     */
+    record Rule(Permission permission, Function<Object, Collection<String>> prefixes) {
+        static final Rule NONE = new Rule(Permission.PERMISSION_UNSPECIFIED, request -> List.of());
+
+        /** {@return whether each use is recorded in the audit log} */
+        boolean isAudited() {
+            return permission == REVOKE || (permission == ADMIN && !equals(UNKNOWN));
+        }
+
+        /**
+         * Checks a request.
+         *
+         * @throws ApiException if the caller does not have the permission
+         */
+        void require(Caller caller, Object request) {
+            if (permission == Permission.PERMISSION_UNSPECIFIED || caller.isAdministrator()) {
+                return;
+            }
+            Collection<String> needed = prefixes.apply(request);
+            if (needed.isEmpty() && !caller.canSomewhere(permission)) {
+                throw denied(caller, "any lock");
+            }
+            for (String prefix : needed) {
+                if (!caller.can(permission, prefix)) {
+                    throw denied(caller, prefix.isEmpty() ? "all locks" : "'" + prefix + "'");
+                }
+            }
+        }
+
+        private ApiException denied(Caller caller, String locks) {
+            String name = permission.name().toLowerCase(Locale.ROOT);
+            return ApiException.because(
+                    ErrorReason.ACCESS_DENIED,
+                    "principal '" + caller.name() + "' does not have the permission " + name + " for " + locks,
+                    Map.of("permission", name, "principal", caller.name()));
+        }
+    }
+}

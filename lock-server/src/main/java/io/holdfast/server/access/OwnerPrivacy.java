@@ -1,0 +1,110 @@
+package io.holdfast.server.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.holdfast.v1.Owner;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Hides the ids of owners and sessions from other clients. A client that knows such an id can release the locks of its owner.
+ *
+ * <p>An id is replaced by a part of its hash, so that the same owner can be recognized in several responses. Ids that the request itself contains stay: the client knows them.
+ */
+final class OwnerPrivacy {
+    private static final FieldDescriptor OWNER_ID = Owner.getDescriptor().findFieldByNumber(Owner.ID_FIELD_NUMBER);
+
+    /** The names of all other fields with ids, in any message. */
+    private static final Set<String> IDS = Set.of("session_id", "session_ids", "owner_id");
+
+    private static final int TEXT_BYTES = 6;
+    private static final int SESSION_BYTES = 16;
+
+    private OwnerPrivacy() {}
+
+    /**
+     * Replaces the ids in a message.
+     *
+     * @param request contains the ids that stay; null if none stays
+     * @return the message with pseudonyms
+     */
+    @SuppressWarnings("unchecked") // the message has the same type afterwards
+    static <A> A hide(A shown, @Nullable Object request) {
+        if (!(shown instanceof Message message)) {
+            return shown;
+        }
+        Set<Object> known = new HashSet<>();
+        if (request instanceof Message sent) {
+            collect(sent, known);
+        }
+        return (A) replaced(message, known);
+    }
+
+    private static void collect(Message message, Set<Object> known) {
+        for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
+            List<?> values = field.getValue() instanceof List<?> list ? list : List.of(field.getValue());
+            for (Object value : values) {
+                if (value instanceof Message part) {
+                    collect(part, known);
+                } else if (isId(field.getKey())) {
+                    known.add(value);
+                }
+            }
+        }
+    }
+
+    private static boolean isId(FieldDescriptor field) {
+        return field.equals(OWNER_ID) || IDS.contains(field.getName());
+    }
+
+    private static Message replaced(Message message, Set<Object> known) {
+        Message.Builder changed = null;
+        for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
+            Object before = field.getValue();
+            Object after = before instanceof List<?> list
+                    ? replaced(field.getKey(), list, known)
+                    : replaced(field.getKey(), before, known);
+            if (after != before) {
+                changed = changed == null ? message.toBuilder() : changed;
+                changed.setField(field.getKey(), after);
+            }
+        }
+        return changed == null ? message : changed.build();
+    }
+
+    private static List<?> replaced(FieldDescriptor field, List<?> values, Set<Object> known) {
+        if (field.getJavaType() != FieldDescriptor.JavaType.MESSAGE && !isId(field)) {
+            return values;
+        }
+        boolean isChanged = false;
+        List<Object> all = new ArrayList<>(values.size());
+        for (Object value : values) {
+            Object after = replaced(field, value, known);
+            isChanged |= after != value;
+            all.add(after);
+        }
+        return isChanged ? all : values;
+    }
+
+    private static Object replaced(FieldDescriptor field, Object value, Set<Object> known) {
+        if (value instanceof Message part) {
+            return replaced(part, known);
+        }
+        if (!isId(field) || known.contains(value)) {
+            return value;
+        }
+        return value instanceof ByteString session
+                ? ByteString.copyFrom(AccessTokens.digest(session.toByteArray()), 0, SESSION_BYTES)
+                : "hidden-"
+                        + HexFormat.of()
+                                .formatHex(AccessTokens.digest(value.toString().getBytes(UTF_8)), 0, TEXT_BYTES);
+    }
+}

@@ -1,0 +1,142 @@
+package io.holdfast.server.api;
+
+import com.google.protobuf.ByteString;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.Bounds;
+import io.holdfast.server.access.AccessKeyspace;
+import io.holdfast.server.access.Caller;
+import io.holdfast.server.api.convert.RequestValidator;
+import io.holdfast.server.api.convert.ResponseMapper;
+import io.holdfast.server.config.Names;
+import io.holdfast.server.error.ApiException;
+import io.holdfast.server.proposer.ReplicatedStore;
+import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.v1.AccessRule;
+import io.holdfast.v1.AccessServiceGrpc;
+import io.holdfast.v1.ChangeAccessRequest;
+import io.holdfast.v1.ChangeAccessRequest.SetPermissions;
+import io.holdfast.v1.ChangeAccessRequest.TokenChange;
+import io.holdfast.v1.ChangeAccessResponse;
+import io.holdfast.v1.GetCallerRequest;
+import io.holdfast.v1.GetCallerResponse;
+import io.holdfast.v1.ListPrincipalsRequest;
+import io.holdfast.v1.ListPrincipalsResponse;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.Objects;
+
+/** Implements the gRPC service for principals and their permissions. */
+final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
+    private static final int HASH_BYTES = 32;
+    private static final int SECRET_BYTES = 32;
+    private static final int MAX_RULES = 100;
+
+    private final ReplicatedStore store;
+    private final LeaderRouter router;
+    private final ResponseMapper responses;
+    private final SecureRandom random = new SecureRandom();
+
+    AccessEndpoint(ReplicatedStore store, LeaderRouter router, ResponseMapper responses) {
+        this.store = store;
+        this.router = router;
+        this.responses = responses;
+    }
+
+    @Override
+    public void getCaller(GetCallerRequest request, StreamObserver<GetCallerResponse> out) {
+        Caller caller = Objects.requireNonNullElse(Caller.CURRENT.get(), Caller.ANYBODY);
+        router.readHere(
+                AccessServiceGrpc.getGetCallerMethod(),
+                out,
+                () -> GetCallerResponse.newBuilder()
+                        .setName(caller.name())
+                        .addAllPermissions(caller.rules())
+                        .setIsRequired(store.readStale(
+                                        it -> AccessKeyspace.of(it).policy().isRequired())
+                                .value())
+                        .build());
+    }
+
+    @Override
+    public void listPrincipals(ListPrincipalsRequest request, StreamObserver<ListPrincipalsResponse> out) {
+        router.read(
+                AccessServiceGrpc.getListPrincipalsMethod(),
+                request,
+                out,
+                it -> table -> ListPrincipalsResponse.newBuilder()
+                        .addAllPrincipals(AccessKeyspace.of(table).principals())
+                        .setIsRequired(AccessKeyspace.of(table).policy().isRequired()),
+                (Answer<ListPrincipalsResponse.Builder> answer) ->
+                        answer.value().setHeader(responses.header(answer)).build());
+    }
+
+    @Override
+    public void changeAccess(ChangeAccessRequest request, StreamObserver<ChangeAccessResponse> out) {
+        router.submit(AccessServiceGrpc.getChangeAccessMethod(), request, out, this::command, this::changed);
+    }
+
+    private Command command(ChangeAccessRequest request) {
+        RequestValidator fields = new RequestValidator();
+        switch (request.getChangeCase()) {
+            case SET_PERMISSIONS -> check(fields, request.getSetPermissions());
+            case DELETE_PRINCIPAL -> name(fields, "delete_principal", request.getDeletePrincipal());
+            case ADD_TOKEN -> check(fields, "add_token", request.getAddToken());
+            case REMOVE_TOKEN -> check(fields, "remove_token", request.getRemoveToken());
+            case IS_REQUIRED -> {}
+            case CHANGE_NOT_SET -> fields.require(false, "change", "missing", "one of the fields of the request");
+        }
+        fields.done();
+        byte[] secret = new byte[SECRET_BYTES];
+        random.nextBytes(secret);
+        return new Command.OnKeyspace(
+                AccessKeyspace.TYPE.id(),
+                AccessKeyspace.encode(
+                        request, System.currentTimeMillis(), HexFormat.of().formatHex(secret)));
+    }
+
+    private static void check(RequestValidator fields, SetPermissions request) {
+        name(fields, "set_permissions.name", request.getName());
+        fields.require(
+                request.getPermissionsCount() <= MAX_RULES,
+                "set_permissions.permissions",
+                request.getPermissionsCount() + " permissions",
+                "at most " + MAX_RULES);
+        for (AccessRule rule : request.getPermissionsList()) {
+            boolean isKnown = rule.getPermission() != AccessRule.Permission.PERMISSION_UNSPECIFIED
+                    && rule.getPermission() != AccessRule.Permission.UNRECOGNIZED;
+            fields.require(
+                    isKnown,
+                    "set_permissions.permissions.permission",
+                    Integer.toString(rule.getPermissionValue()),
+                    "READ, WATCH, ACQUIRE, REVOKE or ADMIN");
+            if (!rule.getPrefix().isEmpty()) {
+                fields.bound("set_permissions.permissions.prefix", Bounds.name(rule.getPrefix()));
+            }
+        }
+    }
+
+    private static void check(RequestValidator fields, String field, TokenChange request) {
+        name(fields, field + ".name", request.getName());
+        ByteString hash = request.getSha256();
+        fields.require(hash.size() == HASH_BYTES, field + ".sha256", hash.size() + " bytes", HASH_BYTES + " bytes");
+    }
+
+    private static void name(RequestValidator fields, String field, String name) {
+        fields.require(Names.isName(name), field, "'" + name + "'", Names.LIMIT);
+    }
+
+    private ChangeAccessResponse changed(Answer<Outcome> answer) {
+        if (!(answer.value() instanceof Outcome.KeyspaceReply reply)) {
+            throw ResponseMapper.failure(answer.value());
+        }
+        AccessKeyspace.refusal(reply).ifPresent(it -> {
+            throw ApiException.because(it.getKey(), it.getValue());
+        });
+        return ChangeAccessResponse.newBuilder()
+                .setHeader(responses.header(answer))
+                .build();
+    }
+}

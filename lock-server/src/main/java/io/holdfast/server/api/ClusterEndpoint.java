@@ -1,0 +1,334 @@
+package io.holdfast.server.api;
+
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.core.LockTable;
+import io.holdfast.core.view.LimitView;
+import io.holdfast.server.access.Caller;
+import io.holdfast.server.api.convert.CommandMapper;
+import io.holdfast.server.api.convert.RequestValidator;
+import io.holdfast.server.api.convert.ResponseMapper;
+import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.health.Health;
+import io.holdfast.server.proposer.ReplicatedStore;
+import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import io.holdfast.server.routing.Cluster;
+import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.server.routing.LeaderRouter.Operation;
+import io.holdfast.server.routing.PeerForwarder;
+import io.holdfast.v1.AddMemberRequest;
+import io.holdfast.v1.AddMemberResponse;
+import io.holdfast.v1.BackupRequest;
+import io.holdfast.v1.BackupResponse;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.GetNodeStatusRequest;
+import io.holdfast.v1.GetNodeStatusResponse;
+import io.holdfast.v1.ListLimitsRequest;
+import io.holdfast.v1.ListLimitsResponse;
+import io.holdfast.v1.ListMembersRequest;
+import io.holdfast.v1.ListMembersResponse;
+import io.holdfast.v1.ListNodeStatusesRequest;
+import io.holdfast.v1.ListNodeStatusesResponse;
+import io.holdfast.v1.Member;
+import io.holdfast.v1.MemberStatus;
+import io.holdfast.v1.RemoveMemberRequest;
+import io.holdfast.v1.RemoveMemberResponse;
+import io.holdfast.v1.SetLimitRequest;
+import io.holdfast.v1.SetLimitResponse;
+import io.holdfast.v1.TakeSnapshotRequest;
+import io.holdfast.v1.TakeSnapshotResponse;
+import io.holdfast.v1.TransferLeadershipRequest;
+import io.holdfast.v1.TransferLeadershipResponse;
+import io.holdfast.v1.Trouble;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/** Implements the gRPC service for the cluster: status, members, leadership, snapshots, backups and limits. */
+public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImplBase {
+    /** With more leases, a digest would block the node for more than some tenths of a second. */
+    public static final int MAX_DIGEST_LEASES = 100_000;
+
+    private static final long STATUS_TIMEOUT_MILLIS = 1_200;
+    private static final Duration DEFAULT_CATCH_UP = Duration.ofMinutes(5);
+    private static final long MIN_CATCH_UP_MILLIS = 1_000;
+    private static final long MAX_CATCH_UP_MILLIS = Duration.ofHours(1).toMillis();
+
+    private final Identity identity;
+    private final Cluster cluster;
+    private final ReplicatedStore store;
+    private final LeaderRouter router;
+    private final PeerForwarder peers;
+    private final Operations operations;
+    private final BackupSender backups;
+    private final CommandMapper commands;
+    private final ResponseMapper responses;
+
+    ClusterEndpoint(
+            Identity identity,
+            Cluster cluster,
+            ReplicatedStore store,
+            LeaderRouter router,
+            PeerForwarder peers,
+            Operations operations,
+            BackupSender backups,
+            CommandMapper commands,
+            ResponseMapper responses) {
+        this.identity = identity;
+        this.cluster = cluster;
+        this.store = store;
+        this.router = router;
+        this.peers = peers;
+        this.operations = operations;
+        this.backups = backups;
+        this.commands = commands;
+        this.responses = responses;
+    }
+
+    @Override
+    public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> out) {
+        boolean isKnown = isCallerKnown();
+        LeaderRouter.answer(
+                ClusterServiceGrpc.getGetNodeStatusMethod(),
+                out,
+                router.readHere(() -> isKnown ? status(request.getDigest()) : withoutData(status(false))));
+    }
+
+    /** A node that does not know the permissions yet tells everybody its state, but nothing about the data. */
+    private static boolean isCallerKnown() {
+        return !Caller.UNKNOWN.equals(Caller.CURRENT.get());
+    }
+
+    private static GetNodeStatusResponse withoutData(GetNodeStatusResponse status) {
+        return status.toBuilder().clearLeases().clearDigest().build();
+    }
+
+    private GetNodeStatusResponse status(boolean hasDigest) {
+        GetNodeStatusResponse.Builder status = GetNodeStatusResponse.newBuilder();
+        Answer<GetNodeStatusResponse.Builder> state = store.readStale(table -> status.setLeases(table.leaseCount())
+                .setFeatureLevel(table.featureLevel())
+                .setDigest(hasDigest && table.leaseCount() <= MAX_DIGEST_LEASES ? table.digest() : ""));
+        Cluster.View view = cluster.view();
+        Health health = operations.health();
+        status.setCluster(identity.cluster())
+                .setClusterId(cluster.clusterId())
+                .setNodeId(identity.nodeId())
+                .setVersion(identity.version())
+                .setRole(GetNodeStatusResponse.Role.valueOf(view.role().name()))
+                .setTerm(view.term())
+                .setLeaderId(view.leaderId().orElse(""))
+                .setLeaderReady(view.isLeaderReady())
+                .setWaiting(view.waiting().orElse(""))
+                .setAppliedIndex(state.appliedIndex())
+                .setLeaseTime(state.leaseTimeNanos())
+                .setFeatureLevelKnown(identity.maxFeatureLevel())
+                .setServing(health.isServing())
+                .setDataFolder(health.dataFolder())
+                .setHeapMib(Runtime.getRuntime().maxMemory() >> 20)
+                .setWallClockMs(System.currentTimeMillis())
+                .setMonotonicNs(System.nanoTime())
+                .setCertificateExpiresMs(
+                        health.certificateExpires().map(Instant::toEpochMilli).orElse(0L))
+                .addAllMembers(members(view.members()));
+        health.diskFreeBytes().ifPresent(status::setDiskFreeBytes);
+        health.troubles()
+                .forEach(trouble -> status.addTroubles(Trouble.newBuilder()
+                        .setKind(Trouble.Kind.valueOf(trouble.kind().name()))
+                        .setMessage(trouble.message())));
+        return status.build();
+    }
+
+    @Override
+    public void listNodeStatuses(ListNodeStatusesRequest request, StreamObserver<ListNodeStatusesResponse> out) {
+        List<CompletableFuture<MemberStatus>> statuses = cluster.view().members().stream()
+                .sorted(Comparator.comparing(Cluster.Member::id))
+                .map(this::memberStatus)
+                .toList();
+        LeaderRouter.answer(
+                ClusterServiceGrpc.getListNodeStatusesMethod(),
+                out,
+                CompletableFuture.allOf(statuses.toArray(CompletableFuture[]::new))
+                        .thenApply(done -> ListNodeStatusesResponse.newBuilder()
+                                .addAllMembers(statuses.stream()
+                                        .map(CompletableFuture::join)
+                                        .toList())
+                                .build()));
+    }
+
+    /** {@return the state of a member, or the reason why it is unknown; never fails} */
+    private CompletableFuture<MemberStatus> memberStatus(Cluster.Member member) {
+        MemberStatus.Builder answer = MemberStatus.newBuilder().setMember(member(member));
+        boolean isKnown = isCallerKnown();
+        CompletionStage<GetNodeStatusResponse> status =
+                member.id().equals(identity.nodeId()) ? router.readHere(() -> status(false)) : peers.status(member);
+        return status.toCompletableFuture()
+                .copy()
+                .orTimeout(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .handle((found, failure) -> failure == null
+                        ? answer.setStatus(isKnown ? found : withoutData(found)).build()
+                        : answer.setError(reason(member, failure)).build());
+    }
+
+    private static String reason(Cluster.Member member, Throwable failure) {
+        return switch (StatusMapper.reason(failure).orElse(ErrorReason.OUTCOME_UNKNOWN)) {
+            case NO_LEADER -> "cannot connect to " + member.endpoint();
+            case OUTCOME_UNKNOWN -> "no answer from " + member.endpoint();
+            default -> String.valueOf(failure.getMessage());
+        };
+    }
+
+    /** Reads the lock table first: this proves that the node still leads, and therefore knows the members. */
+    @Override
+    public void listMembers(ListMembersRequest request, StreamObserver<ListMembersResponse> out) {
+        router.read(
+                ClusterServiceGrpc.getListMembersMethod(),
+                request,
+                out,
+                it -> LockTable::appliedIndex,
+                (Answer<Long> answer) -> {
+                    Cluster.View view = cluster.view();
+                    return ListMembersResponse.newBuilder()
+                            .addAllMembers(members(view.members()))
+                            .setLeaderId(view.leaderId().orElse(""))
+                            .setTerm(view.term())
+                            .build();
+                });
+    }
+
+    @Override
+    public void addMember(AddMemberRequest request, StreamObserver<AddMemberResponse> out) {
+        router.route(ClusterServiceGrpc.getAddMemberMethod(), request, out, () -> {
+            RequestValidator fields = new RequestValidator();
+            fields.nodeId("node_id", request.getNodeId());
+            fields.hostPort("endpoint", request.getEndpoint());
+            fields.hostPort("raft_address", request.getRaftAddress());
+            fields.require(
+                    request.getEndpoint().isEmpty() || !request.getEndpoint().equals(request.getRaftAddress()),
+                    "raft_address",
+                    "the same as endpoint",
+                    "another address");
+            if (request.getCatchUpMs() != 0) {
+                fields.inRange("catch_up_ms", request.getCatchUpMs(), MIN_CATCH_UP_MILLIS, MAX_CATCH_UP_MILLIS, " ms");
+            }
+            fields.done();
+            Cluster.Member member =
+                    new Cluster.Member(request.getNodeId(), request.getEndpoint(), request.getRaftAddress());
+            Duration catchUp =
+                    request.getCatchUpMs() == 0 ? DEFAULT_CATCH_UP : Duration.ofMillis(request.getCatchUpMs());
+            return new Operation<>(
+                    false,
+                    catchUp,
+                    limit -> operations
+                            .addMember(member, limit)
+                            .thenApply(it -> AddMemberResponse.newBuilder()
+                                    .addAllMembers(members(it))
+                                    .build()));
+        });
+    }
+
+    @Override
+    public void removeMember(RemoveMemberRequest request, StreamObserver<RemoveMemberResponse> out) {
+        router.route(ClusterServiceGrpc.getRemoveMemberMethod(), request, out, () -> {
+            RequestValidator fields = new RequestValidator();
+            fields.nodeId("node_id", request.getNodeId());
+            fields.done();
+            return Operation.write(() -> operations
+                    .removeMember(request.getNodeId())
+                    .thenApply(it -> RemoveMemberResponse.newBuilder()
+                            .addAllMembers(members(it))
+                            .build()));
+        });
+    }
+
+    @Override
+    public void transferLeadership(TransferLeadershipRequest request, StreamObserver<TransferLeadershipResponse> out) {
+        router.route(ClusterServiceGrpc.getTransferLeadershipMethod(), request, out, () -> {
+            RequestValidator fields = new RequestValidator();
+            if (!request.getNodeId().isEmpty()) {
+                fields.nodeId("node_id", request.getNodeId());
+            }
+            if (!request.getIfLeaderId().isEmpty()) {
+                fields.nodeId("if_leader_id", request.getIfLeaderId());
+            }
+            fields.done();
+            return Operation.write(() -> transfer(request)
+                    .thenApply(it -> TransferLeadershipResponse.newBuilder()
+                            .setLeaderId(it)
+                            .build()));
+        });
+    }
+
+    private CompletionStage<String> transfer(TransferLeadershipRequest request) {
+        String from = request.getIfLeaderId();
+        return from.isEmpty() || from.equals(identity.nodeId())
+                ? operations.transferLeadership(Optional.of(request.getNodeId()).filter(it -> !it.isEmpty()))
+                : CompletableFuture.completedFuture(identity.nodeId()); // an earlier attempt succeeded
+    }
+
+    @Override
+    public void takeSnapshot(TakeSnapshotRequest request, StreamObserver<TakeSnapshotResponse> out) {
+        LeaderRouter.answer(
+                ClusterServiceGrpc.getTakeSnapshotMethod(),
+                out,
+                operations
+                        .takeSnapshot()
+                        .thenApply(snapshot -> TakeSnapshotResponse.newBuilder()
+                                .setNodeId(identity.nodeId())
+                                .setTerm(snapshot.term())
+                                .setIndex(snapshot.index())
+                                .setTaken(snapshot.isNew())
+                                .setBytes(snapshot.bytes())
+                                .build()));
+    }
+
+    @Override
+    public void backup(BackupRequest request, StreamObserver<BackupResponse> out) {
+        backups.send((ServerCallStreamObserver<BackupResponse>) out);
+    }
+
+    @Override
+    public void listLimits(ListLimitsRequest request, StreamObserver<ListLimitsResponse> out) {
+        router.read(ClusterServiceGrpc.getListLimitsMethod(), request, out, it -> LockTable::limits, this::limits);
+    }
+
+    private ListLimitsResponse limits(Answer<List<LimitView>> answer) {
+        ListLimitsResponse.Builder response = ListLimitsResponse.newBuilder().setHeader(responses.header(answer));
+        for (LimitView view : answer.value()) {
+            io.holdfast.v1.Limit.Builder limit = response.addLimitsBuilder()
+                    .setName(io.holdfast.v1.Limit.Name.valueOf(view.limit().name()))
+                    .setMost(view.most())
+                    .setUsual(view.limit().usual())
+                    .setHighest(view.limit().highest());
+            view.used().ifPresent(limit::setUsed);
+            String fullest = view.fullest().orElse("");
+            switch (view.limit()) {
+                case SESSIONS_PER_PRINCIPAL, LOCKS_PER_PRINCIPAL -> limit.setFullestPrincipal(fullest);
+                default -> limit.setFullestNamespace(fullest);
+            }
+        }
+        return response.build();
+    }
+
+    @Override
+    public void setLimit(SetLimitRequest request, StreamObserver<SetLimitResponse> out) {
+        router.submit(ClusterServiceGrpc.getSetLimitMethod(), request, out, commands::setLimit, responses::limitSet);
+    }
+
+    private static List<Member> members(List<Cluster.Member> members) {
+        return members.stream().map(ClusterEndpoint::member).toList();
+    }
+
+    private static Member member(Cluster.Member member) {
+        return Member.newBuilder()
+                .setNodeId(member.id())
+                .setEndpoint(member.endpoint())
+                .setRaftAddress(member.raftAddress())
+                .build();
+    }
+}

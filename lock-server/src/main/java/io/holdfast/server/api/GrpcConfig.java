@@ -1,0 +1,45 @@
+package io.holdfast.server.api;
+
+import java.time.Duration;
+
+/**
+ * Limits of the API server.
+ *
+ * @param maxRequestBytes maximum size of a request
+ * @param maxConnections maximum number of connections; more are closed at once
+ * @param maxCallsPerConnection maximum number of simultaneous calls on one connection; more wait at the client
+ * @param leaderWait how long a request waits for the election of a leader before it is refused
+ * @param forwardTimeout how long a forwarded request can take, in addition to its wait time
+ * @param maxPageSize maximum number of locks or sessions in one answer
+ * @param maxWaiters maximum number of waiting requests in one answer
+ * @param maxCallBytes memory for the requests and responses under way
+ */
+public record GrpcConfig(
+        int maxRequestBytes,
+        int maxConnections,
+        int maxCallsPerConnection,
+        Duration leaderWait,
+        Duration forwardTimeout,
+        int maxPageSize,
+        int maxWaiters,
+        long maxCallBytes) {
+    /** Gives the calls an eighth of the heap. */
+    public GrpcConfig(
+            int maxRequestBytes,
+            int maxConnections,
+            int maxCallsPerConnection,
+            Duration leaderWait,
+            Duration forwardTimeout,
+            int maxPageSize,
+            int maxWaiters) {
+        this(
+                maxRequestBytes,
+                maxConnections,
+                maxCallsPerConnection,
+                leaderWait,
+                forwardTimeout,
+                maxPageSize,
+                maxWaiters,
+                Runtime.getRuntime().maxMemory() / 8);
+    }
+}

@@ -1,0 +1,85 @@
+package io.holdfast.server.api;
+
+import io.holdfast.server.backup.BackupManifest;
+import io.holdfast.server.error.OperationRefusedException;
+import io.holdfast.server.health.Health;
+import io.holdfast.server.proposer.NoAnswerException;
+import io.holdfast.server.routing.Cluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Operations on the node and the cluster. Thread safe. Only {@link #openBackup} blocks.
+ *
+ * <p>A failed operation ends with an {@link OperationRefusedException}, which had no effect, or with a {@link NoAnswerException}, which says whether it may have had one.
+ */
+public interface Operations {
+    /** {@return the health of this node} */
+    Health health();
+
+    /**
+     * Adds a member after it has caught up. This node must be the leader.
+     *
+     * @param member the new member, whose node must already run
+     * @param catchUp how long the member can take to catch up
+     * @return all members, including the new one
+     */
+    CompletionStage<List<Cluster.Member>> addMember(Cluster.Member member, Duration catchUp);
+
+    /**
+     * Removes a member. This node must be the leader. If it is to remove itself, it transfers leadership and fails with {@link NoAnswerException.Why#NOT_LEADER}, so that the new leader does it.
+     *
+     * @param nodeId the member
+     * @return the remaining members
+     */
+    CompletionStage<List<Cluster.Member>> removeMember(String nodeId);
+
+    /**
+     * Transfers leadership. This node must be the leader.
+     *
+     * @param nodeId the new leader; empty for the most up-to-date member
+     * @return the id of the new leader
+     */
+    CompletionStage<String> transferLeadership(Optional<String> nodeId);
+
+    /**
+     * Takes a snapshot on this node.
+     *
+     * @return the snapshot
+     */
+    CompletionStage<SnapshotTaken> takeSnapshot();
+
+    /**
+     * Takes a snapshot on this node and keeps it until it is closed. Can take seconds.
+     *
+     * @return the snapshot and its description
+     * @throws IOException if the disk fails; the message names the file
+     */
+    PinnedSnapshot openBackup() throws IOException;
+
+    /**
+     * The result of {@link #takeSnapshot}.
+     *
+     * @param term term of the last log entry in the snapshot
+     * @param index index of the last log entry in the snapshot
+     * @param isNew false if there already was a snapshot at this index
+     * @param bytes size of its files
+     */
+    record SnapshotTaken(long term, long index, boolean isNew, long bytes) {}
+
+    /** A snapshot whose files are not deleted before it is closed. */
+    interface PinnedSnapshot extends AutoCloseable {
+        /** {@return the description that a backup contains} */
+        BackupManifest manifest();
+
+        /** {@return the folder with the files that the manifest names} */
+        Path folder();
+
+        @Override
+        void close();
+    }
+}

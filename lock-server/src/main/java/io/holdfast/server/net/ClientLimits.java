@@ -1,0 +1,149 @@
+package io.holdfast.server.net;
+
+import io.holdfast.server.config.ConfigKey;
+import io.holdfast.server.config.ConfigKeys;
+import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.error.ApiException;
+import io.holdfast.v1.ErrorReason;
+import java.net.InetAddress;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** Limits for each client, so that one of them cannot take the place of all others. Apply to all ports of this node together. Thread safe. */
+public final class ClientLimits {
+    /** No limits. */
+    public static final ClientLimits NONE = new ClientLimits(Optional.empty(), Optional.empty(), System::nanoTime);
+
+    private final Optional<Integer> maxConnections;
+    private final Optional<Integer> maxRequests;
+    private final LongSupplier nanoTime;
+    private final Map<InetAddress, Integer> connections = new ConcurrentHashMap<>();
+    private final Map<String, Second> requests = new ConcurrentHashMap<>();
+
+    /** The latest second in which a request arrived. */
+    private final AtomicLong newest = new AtomicLong();
+
+    private final AtomicLong refusedConnections = new AtomicLong();
+    private final AtomicLong refusedRequests = new AtomicLong();
+
+    private final Map<Port, PortCounts> counts = new ConcurrentHashMap<>();
+
+    /** The ports for clients. */
+    public enum Port {
+        /** The port of the gRPC API. */
+        CLIENT(ConfigKeys.MAX_CONNECTIONS),
+        /** The port of the HTTP API and the console. */
+        HTTP(ConfigKeys.HTTP_MAX_CONNECTIONS),
+        /** The port for Redis clients. */
+        REDIS(ConfigKeys.REDIS_MAX_CONNECTIONS);
+
+        /** The name of the configuration key that limits the connections. */
+        final String connectionsKey;
+
+        Port(ConfigKey<Integer> connectionsKey) {
+            this.connectionsKey = connectionsKey.toString();
+        }
+    }
+
+    /** The number of requests in one second. */
+    private record Second(long number, int count) {}
+
+    /**
+     * Creates limits.
+     *
+     * @param maxConnections for each address; empty for no limit
+     * @param maxRequests for each principal in one second, or for each address if the client has no credentials; empty for no limit
+     * @param nanoTime the monotonic clock
+     */
+    public ClientLimits(Optional<Integer> maxConnections, Optional<Integer> maxRequests, LongSupplier nanoTime) {
+        this.maxConnections = maxConnections;
+        this.maxRequests = maxRequests;
+        this.nanoTime = nanoTime;
+        newest.set(second());
+    }
+
+    /** {@return the limits in a configuration} */
+    public static ClientLimits of(ServerConfig config) {
+        return new ClientLimits(
+                config.get(ConfigKeys.MAX_CONNECTIONS_PER_ADDRESS),
+                config.get(ConfigKeys.MAX_REQUESTS_PER_SECOND),
+                System::nanoTime);
+    }
+
+    /**
+     * Counts a new connection. {@link #disconnected} must follow if it is accepted.
+     *
+     * @return false if the address has too many, so that the connection must be closed
+     */
+    public boolean connected(InetAddress address) {
+        boolean isAccepted = connections.merge(address, 1, Integer::sum) <= maxConnections.orElse(Integer.MAX_VALUE);
+        if (!isAccepted) {
+            disconnected(address);
+            refusedConnections.incrementAndGet();
+        }
+        return isAccepted;
+    }
+
+    /** Forgets a connection that was accepted. */
+    public void disconnected(InetAddress address) {
+        connections.computeIfPresent(address, (key, count) -> count == 1 ? null : count - 1);
+    }
+
+    /**
+     * Counts a request.
+     *
+     * @param client returns the principal or the address; only called if there is a limit
+     * @throws ApiException if the client has sent too many within this second; a repetition later is useful
+     */
+    public void countRequest(Supplier<String> client) {
+        if (maxRequests.isEmpty()) {
+            return;
+        }
+        String name = client.get();
+        int most = maxRequests.get();
+        long now = second();
+        long before = newest.get();
+        if (now > before && newest.compareAndSet(before, now)) {
+            requests.values().removeIf(it -> it.number != now);
+        }
+        Second counted = requests.merge(
+                name, new Second(now, 1), (old, first) -> old.number == now ? new Second(now, old.count + 1) : first);
+        if (counted.count > most) {
+            refusedRequests.incrementAndGet();
+            throw ApiException.because(
+                    ErrorReason.OVERLOADED,
+                    "'" + name + "' has sent more than " + most + " requests within a second ("
+                            + ConfigKeys.MAX_REQUESTS_PER_SECOND + "); try again later",
+                    Map.of("limit", Integer.toString(most)));
+        }
+    }
+
+    /** {@return whether {@link #countRequest} can refuse a request} */
+    public boolean limitsRequests() {
+        return maxRequests.isPresent();
+    }
+
+    /** {@return how often the clients of a port have reached its limits} */
+    public PortCounts counts(Port port) {
+        return counts.computeIfAbsent(port, it -> new PortCounts());
+    }
+
+    private long second() {
+        return nanoTime.getAsLong() / TimeUnit.SECONDS.toNanos(1);
+    }
+
+    /** {@return the number of connections that were closed because of the limit} */
+    public long refusedConnections() {
+        return refusedConnections.get();
+    }
+
+    /** {@return the number of requests that were refused because of the limit} */
+    public long refusedRequests() {
+        return refusedRequests.get();
+    }
+}

@@ -1,0 +1,123 @@
+package io.holdfast.server.net;
+
+import io.netty.channel.Channel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A server socket with a limit for the number of connections. Further connections are closed at once. */
+public class LimitedServerChannel extends NioServerSocketChannel {
+    private static final Logger LOG = LoggerFactory.getLogger(LimitedServerChannel.class);
+
+    private final int maxConnections;
+    private final ClientLimits.Port port;
+    private final ClientLimits clients;
+
+    // Incremented by the accepting thread, decremented by the threads of the connections.
+    private final AtomicInteger connections = new AtomicInteger();
+
+    private boolean isFull;
+
+    /**
+     * Creates a socket that is not bound yet.
+     *
+     * @param maxConnections the limit
+     * @param port the port, for the log and the metrics
+     * @param clients the limit for each address
+     */
+    public LimitedServerChannel(int maxConnections, ClientLimits.Port port, ClientLimits clients) {
+        this.maxConnections = maxConnections;
+        this.port = port;
+        this.clients = clients;
+    }
+
+    @Override
+    protected final int doReadMessages(List<Object> accepted) throws IOException {
+        SocketChannel socket = javaChannel().accept();
+        if (socket == null) {
+            return 0;
+        }
+        if (tryAdmit(socket)) {
+            onAdmitted(socket);
+        } else {
+            closeSocket(socket);
+        }
+        return 1;
+    }
+
+    /** Counts the connection if it is within both limits. */
+    private boolean tryAdmit(SocketChannel socket) {
+        if (!clients.connected(address(socket))) {
+            return false;
+        }
+        if (connections.get() >= maxConnections) {
+            clients.disconnected(address(socket));
+            clients.counts(port).tooMany().increment();
+            warnOnce();
+            return false;
+        }
+        connections.incrementAndGet();
+        isFull = false;
+        return true;
+    }
+
+    /** Receives a connection that is within the limits, on the accepting thread. The connection counts against the limits until it is closed. */
+    void onAdmitted(SocketChannel socket) {
+        serve(socket);
+    }
+
+    /** Passes an admitted connection to the server. */
+    final void serve(SocketChannel socket) {
+        Channel connection;
+        try {
+            connection = new NioSocketChannel(this, socket);
+        } catch (RuntimeException | LinkageError e) {
+            // Netty would close the whole port.
+            LOG.warn("Cannot set up a new connection, so it is closed: {}", e.toString());
+            drop(socket);
+            return;
+        }
+        connection.closeFuture().addListener(closed -> forget(socket));
+        pipeline().fireChannelRead(connection);
+    }
+
+    /** Closes an admitted connection that has not been served. */
+    final void drop(SocketChannel socket) {
+        forget(socket);
+        closeSocket(socket);
+    }
+
+    private static void closeSocket(SocketChannel socket) {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            LOG.debug("Closing a connection failed", e);
+        }
+    }
+
+    private void forget(SocketChannel socket) {
+        connections.decrementAndGet();
+        clients.disconnected(address(socket));
+    }
+
+    /** The address remains available after the socket is closed. */
+    private static InetAddress address(SocketChannel socket) {
+        return socket.socket().getInetAddress();
+    }
+
+    private void warnOnce() {
+        if (!isFull) {
+            isFull = true;
+            LOG.warn(
+                    "The limit of {} connections is reached ({}): further ones are closed",
+                    maxConnections,
+                    port.connectionsKey);
+        }
+    }
+}

@@ -1,0 +1,353 @@
+package io.holdfast.server.routing;
+
+import io.grpc.CallOptions;
+import io.grpc.Context;
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
+import io.holdfast.server.error.ApiException;
+import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.proposer.ReplicatedStore;
+import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import io.holdfast.v1.ErrorReason;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings each request to the leader: to the store of this node if it leads, otherwise to the node of the leader.
+ *
+ * <p>While there is no leader, a request waits and is tried again, for at most {@code grpc.leader-wait}. A request that may have had an effect is never sent again from here, because only its client knows whether it still wants it. A request that another node forwarded is not forwarded again.
+ */
+public final class LeaderRouter {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderRouter.class);
+
+    /** The deadline of a call on a stream of calls. A deadline of gRPC's own would need a timer for each call. */
+    private static final Context.Key<Deadline> STREAMED_DEADLINE = Context.key("holdfast-deadline");
+
+    /** Time between two attempts. An election takes some hundred milliseconds. */
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(25);
+
+    private static final int MAX_WAITING = 10_000;
+
+    /** Percentage of a client's remaining time that a request can wait for a lock. The rest is for the response. */
+    private static final int WAIT_PERCENT = 90;
+
+    private static final Duration NO_DEADLINE = Duration.ofDays(1);
+
+    private final String nodeId;
+    private final Cluster cluster;
+    private final ReplicatedStore store;
+    private final PeerForwarder peers;
+    private final Duration leaderWait;
+    private final ScheduledExecutorService timer;
+    private final Executor readThreads;
+    private final Executor afterWriteThread;
+    private final AtomicInteger waiting = new AtomicInteger();
+
+    /**
+     * Creates a router.
+     *
+     * @param leaderWait how long a request waits for the election of a leader
+     * @param timer starts the next attempts
+     * @param readThreads runs reads of this node's state: they wait while a log entry is applied
+     * @param afterWriteThread runs the reads of {@link #readAfterWrite}
+     */
+    public LeaderRouter(
+            String nodeId,
+            Cluster cluster,
+            ReplicatedStore store,
+            PeerForwarder peers,
+            Duration leaderWait,
+            ScheduledExecutorService timer,
+            Executor readThreads,
+            Executor afterWriteThread) {
+        this.nodeId = nodeId;
+        this.cluster = cluster;
+        this.store = store;
+        this.peers = peers;
+        this.leaderWait = leaderWait;
+        this.timer = timer;
+        this.readThreads = readThreads;
+        this.afterWriteThread = afterWriteThread;
+    }
+
+    /**
+     * What a request does on the leader.
+     *
+     * @param <A> type of the response
+     * @param isRead whether it changes nothing and can therefore always be repeated
+     * @param maxWait how long it can wait for a lock
+     * @param run executes it with the given limit for the wait
+     */
+    public record Operation<A>(boolean isRead, Duration maxWait, Function<Duration, CompletionStage<A>> run) {
+        public static <A> Operation<A> write(Supplier<CompletionStage<A>> run) {
+            return new Operation<>(false, Duration.ZERO, wait -> run.get());
+        }
+    }
+
+    /** Executes a command. The first function checks the request; if it throws, the exception is the response. */
+    public <Q, A> void submit(
+            MethodDescriptor<Q, A> method,
+            Q request,
+            StreamObserver<A> out,
+            Function<Q, Command> toCommand,
+            Function<Answer<Outcome>, A> toResponse) {
+        route(method, request, out, () -> {
+            Command command = toCommand.apply(request);
+            return Operation.write(() -> store.submit(command).thenApply(toResponse));
+        });
+    }
+
+    /** Reads the lock table on the leader. The first function checks the request, as for {@link #submit}. */
+    public <Q, T, A> void read(
+            MethodDescriptor<Q, A> method,
+            Q request,
+            StreamObserver<A> out,
+            Function<Q, Function<LockTable, T>> toQuery,
+            Function<Answer<T>, A> toResponse) {
+        route(method, request, out, () -> {
+            Function<LockTable, T> query = toQuery.apply(request);
+            return new Operation<>(
+                    true, Duration.ZERO, wait -> store.read(query).thenApply(toResponse));
+        });
+    }
+
+    /**
+     * Reads the state of this node, which can be older than that of the leader. The permission is confirmed afterwards,
+     * because the read can have waited for a snapshot with other permissions (invariant I9).
+     */
+    public <A> void readHere(MethodDescriptor<?, A> method, StreamObserver<A> out, Supplier<A> read) {
+        Context request = Context.current();
+        answer(method, out, readHere(() -> {
+            A response = read.get();
+            var unused = peers.access().confirm(request);
+            return response;
+        }));
+    }
+
+    /** Reads the state of this node, for an answer that needs more than that. */
+    public <T> CompletionStage<T> readHere(Supplier<T> read) {
+        return readOn(readThreads, read);
+    }
+
+    /**
+     * Runs a short read that completes the answer to a write. It does not queue behind other reads, which could
+     * otherwise make a renewal fail.
+     */
+    public <T> CompletionStage<T> readAfterWrite(Supplier<T> read) {
+        return readOn(afterWriteThread, read);
+    }
+
+    private static <T> CompletionStage<T> readOn(Executor threads, Supplier<T> read) {
+        try {
+            return CompletableFuture.supplyAsync(read, threads);
+        } catch (RejectedExecutionException e) {
+            return CompletableFuture.failedFuture(
+                    ApiException.because(ErrorReason.OVERLOADED, "too many reads are waiting; try again later"));
+        }
+    }
+
+    /** Answers a call with a result of this node. */
+    public static <A> void answer(MethodDescriptor<?, A> method, StreamObserver<A> out, CompletionStage<A> result) {
+        ignoreCancellation(out);
+        var unused = result.whenComplete((response, failure) -> {
+            if (failure == null) {
+                out.onNext(response);
+                out.onCompleted();
+            } else {
+                out.onError(StatusMapper.of(failure, method.getFullMethodName()));
+            }
+        });
+    }
+
+    /** Without a handler, the response to a call that its client has cancelled would throw an exception. */
+    private static void ignoreCancellation(StreamObserver<?> out) {
+        if (out instanceof ServerCallStreamObserver<?> call) {
+            call.setOnCancelHandler(() -> {});
+        }
+    }
+
+    /**
+     * Executes any operation on the leader.
+     *
+     * @param prepare checks the request; if it throws, the exception is the response
+     */
+    public <Q, A> void route(
+            MethodDescriptor<Q, A> method, Q request, StreamObserver<A> out, Supplier<Operation<A>> prepare) {
+        Operation<A> operation;
+        try {
+            operation = prepare.get();
+        } catch (RuntimeException e) {
+            out.onError(StatusMapper.of(e, method.getFullMethodName()));
+            return;
+        }
+        ignoreCancellation(out);
+        attempt(new Call<>(method, request, operation, out));
+    }
+
+    private <Q, A> void attempt(Call<Q, A> call) {
+        if (call.isOver()) {
+            return;
+        }
+        try {
+            var unused = execute(call).whenComplete((response, failure) -> {
+                try {
+                    if (failure == null) {
+                        call.answer(Objects.requireNonNull(response));
+                    } else {
+                        failed(call, failure);
+                    }
+                } catch (RuntimeException e) {
+                    LOG.error("Cannot answer {}", call.method.getFullMethodName(), e);
+                }
+            });
+        } catch (RuntimeException e) {
+            failed(call, e);
+        }
+    }
+
+    private <Q, A> CompletionStage<A> execute(Call<Q, A> call) {
+        CallOptions onBehalf = peers.access().confirm(call.context);
+        Duration wait = call.operation.maxWait();
+        if (cluster.isLeading()) {
+            // Without Duration.dividedBy, which calculates with big decimals.
+            Duration most = Duration.ofNanos(call.timeLeft(NO_DEADLINE).toNanos() / 100 * WAIT_PERCENT);
+            return call.operation.run().apply(most.compareTo(wait) < 0 ? most : wait);
+        }
+        Optional<Cluster.Member> leader =
+                cluster.view().leader().filter(it -> !it.id().equals(nodeId));
+        if (call.isForwarded) {
+            throw ApiException.because(
+                    ErrorReason.NO_LEADER,
+                    "node " + nodeId + " is not the leader"
+                            + leader.map(it -> "; the leader is " + it.id()).orElse(""));
+        }
+        if (leader.isEmpty()) {
+            throw ApiException.because(ErrorReason.NO_LEADER, "node " + nodeId + " knows no leader");
+        }
+        return peers.forward(
+                leader.get(),
+                call.method,
+                call.request,
+                call.timeLeft(peers.timeout().plus(wait)),
+                onBehalf);
+    }
+
+    private <Q, A> void failed(Call<Q, A> call, Throwable failure) {
+        if (call.isForwarded || !isWorthRetry(call, failure) || !retryLater(call)) {
+            call.fail(failure);
+        }
+    }
+
+    /** {@return whether there was no leader, and the request certainly had no effect} */
+    private static boolean isWorthRetry(Call<?, ?> call, Throwable failure) {
+        ErrorReason reason = StatusMapper.reason(failure).orElse(ErrorReason.ERROR_REASON_UNSPECIFIED);
+        return reason == ErrorReason.NO_LEADER
+                || reason == ErrorReason.SHUTTING_DOWN
+                || (reason == ErrorReason.OUTCOME_UNKNOWN && call.operation.isRead());
+    }
+
+    private boolean retryLater(Call<?, ?> call) {
+        Duration age = Duration.ofNanos(System.nanoTime() - call.arrivedNanos);
+        // Refuses after four fifths of the client's time, so that the client still receives the reason.
+        boolean hasTime = leaderWait.minus(age).compareTo(RETRY_PAUSE) > 0
+                && call.timeLeft(NO_DEADLINE).compareTo(age.dividedBy(4).plus(RETRY_PAUSE)) > 0;
+        if (!hasTime) {
+            return false;
+        }
+        if (waiting.incrementAndGet() <= MAX_WAITING) {
+            try {
+                var unused = timer.schedule(
+                        () -> {
+                            waiting.decrementAndGet();
+                            attempt(call);
+                        },
+                        RETRY_PAUSE.toNanos(),
+                        TimeUnit.NANOSECONDS);
+                return true;
+            } catch (RejectedExecutionException e) {
+                LOG.debug("The node is stopping: no further attempt");
+            }
+        }
+        waiting.decrementAndGet();
+        return false;
+    }
+
+    /**
+     * Sets the deadline of a call on a stream of calls.
+     *
+     * @param timeoutMillis 0 for no deadline
+     */
+    public static Context withTimeout(Context stream, long timeoutMillis) {
+        return timeoutMillis == 0
+                ? stream
+                : stream.withValue(STREAMED_DEADLINE, Deadline.after(timeoutMillis, TimeUnit.MILLISECONDS));
+    }
+
+    /** A request until it is answered. Only the first answer counts. */
+    private static final class Call<Q, A> {
+        final MethodDescriptor<Q, A> method;
+        final Q request;
+        final Operation<A> operation;
+        final boolean isForwarded = PeerForwarder.isForwarded();
+        final long arrivedNanos = System.nanoTime();
+        private final StreamObserver<A> out;
+        private final Context context = Context.current();
+        private final AtomicBoolean isAnswered = new AtomicBoolean();
+
+        Call(MethodDescriptor<Q, A> method, Q request, Operation<A> operation, StreamObserver<A> out) {
+            this.method = method;
+            this.request = request;
+            this.operation = operation;
+            this.out = out;
+        }
+
+        /** {@return how long the client still waits, or the given time if that is shorter} */
+        Duration timeLeft(Duration most) {
+            Deadline streamed = STREAMED_DEADLINE.get(context);
+            Deadline deadline = streamed == null ? context.getDeadline() : streamed;
+            if (deadline == null) {
+                return most;
+            }
+            Duration left = Duration.ofNanos(Math.max(0, deadline.timeRemaining(TimeUnit.NANOSECONDS)));
+            return left.compareTo(most) < 0 ? left : most;
+        }
+
+        /** {@return whether the client no longer waits} */
+        boolean isOver() {
+            return isAnswered.get()
+                    || context.isCancelled()
+                    || timeLeft(NO_DEADLINE).isZero();
+        }
+
+        void answer(A response) {
+            if (isAnswered.compareAndSet(false, true) && !context.isCancelled()) {
+                out.onNext(response);
+                out.onCompleted();
+            }
+        }
+
+        void fail(Throwable failure) {
+            if (isAnswered.compareAndSet(false, true) && !context.isCancelled()) {
+                out.onError(StatusMapper.of(failure, method.getFullMethodName()));
+            }
+        }
+    }
+}

@@ -1,0 +1,348 @@
+package io.holdfast.server.routing;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.ClientStreamTracer;
+import io.grpc.ConnectivityState;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.error.ApiException;
+import io.holdfast.server.error.StatusMapper;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.GetNodeStatusRequest;
+import io.holdfast.v1.GetNodeStatusResponse;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** Forwards requests to other nodes and returns their responses. Keeps one connection to each node. Thread safe. */
+public final class PeerForwarder implements AutoCloseable {
+    private static final Context.Key<Boolean> IS_FORWARDED = Context.keyWithDefault("holdfast-forwarded", false);
+
+    /** The node for which a request is meant, and the id of the sender's cluster. Older versions send neither. */
+    private static final Metadata.Key<String> TO_NODE =
+            Metadata.Key.of("holdfast-to-node", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final Metadata.Key<String> TO_CLUSTER =
+            Metadata.Key.of("holdfast-to-cluster", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Marks the refusal of such a request. Its sender reports it, because any client could send the two headers. */
+    private static final Metadata.Key<String> WRONG_NODE =
+            Metadata.Key.of("holdfast-wrong-node", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final long STATUS_TIMEOUT_MILLIS = 1_000;
+    private static final long CLOSE_NANOS = 300_000_000;
+
+    private final Duration timeout;
+    private final EventLoopGroup ioThreads;
+    private final DoorSecurity security;
+    private final String nodeId;
+    private final Cluster cluster;
+
+    // By endpoint: a member with a new address gets a new connection.
+    private final Map<String, Peer> peers = new ConcurrentHashMap<>();
+
+    /**
+     * Creates a forwarder without connections.
+     *
+     * @param nodeId this node
+     * @param cluster has the id of the cluster, and is told if an address leads to another node
+     * @param timeout how long a forwarded request can take, in addition to its wait time
+     */
+    public PeerForwarder(
+            String nodeId, Cluster cluster, Duration timeout, EventLoopGroup ioThreads, DoorSecurity security) {
+        this.timeout = timeout;
+        this.ioThreads = ioThreads;
+        this.security = security;
+        this.nodeId = nodeId;
+        this.cluster = cluster;
+    }
+
+    private ClientInterceptor marker(Cluster.Member member) {
+        Metadata headers = new Metadata();
+        headers.put(AccessControl.FORWARDED_BY, nodeId);
+        headers.put(TO_NODE, member.id());
+        headers.put(TO_CLUSTER, cluster.clusterId());
+        return MetadataUtils.newAttachHeadersInterceptor(headers);
+    }
+
+    /** {@return why a node is not the one that was meant; empty if it is, or if an id is unknown on one side} */
+    private static Optional<String> mismatch(String meantNode, String meantCluster, String node, String cluster) {
+        if (!meantNode.isEmpty() && !meantNode.equals(node)) {
+            return Optional.of("the client address of " + meantNode + " leads to node " + node);
+        }
+        return meantCluster.isEmpty() || cluster.isEmpty() || meantCluster.equals(cluster)
+                ? Optional.empty()
+                : Optional.of("the client address of " + node + " leads to a node of the cluster " + cluster
+                        + " instead of " + meantCluster);
+    }
+
+    /**
+     * Returns an interceptor for the API server, which recognizes forwarded requests. It refuses those that are meant
+     * for another node or cluster.
+     */
+    public ServerInterceptor recognizer() {
+        return new ServerInterceptor() {
+            @Override
+            public <Q, A> ServerCall.Listener<Q> interceptCall(
+                    ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+                Optional<String> wrong = mismatch(
+                        Objects.requireNonNullElse(headers.get(TO_NODE), ""),
+                        Objects.requireNonNullElse(headers.get(TO_CLUSTER), ""),
+                        nodeId,
+                        cluster.clusterId());
+                if (wrong.isPresent()) {
+                    StatusRuntimeException refusal = StatusMapper.of(
+                            ApiException.because(ErrorReason.NO_LEADER, wrong.get()),
+                            call.getMethodDescriptor().getFullMethodName());
+                    Metadata trailers = Objects.requireNonNullElseGet(refusal.getTrailers(), Metadata::new);
+                    trailers.put(WRONG_NODE, nodeId);
+                    call.close(refusal.getStatus(), trailers);
+                    return new ServerCall.Listener<>() {};
+                }
+                return headers.containsKey(AccessControl.FORWARDED_BY)
+                        ? Contexts.interceptCall(Context.current().withValue(IS_FORWARDED, true), call, headers, next)
+                        : next.startCall(call, headers);
+            }
+        };
+    }
+
+    /** {@return whether another node forwarded the present request} */
+    static boolean isForwarded() {
+        return IS_FORWARDED.get();
+    }
+
+    AccessControl access() {
+        return security.access();
+    }
+
+    Duration timeout() {
+        return timeout;
+    }
+
+    /**
+     * Forwards a request.
+     *
+     * @param options name the client of the request, see {@link io.holdfast.server.access.AccessControl#confirm}
+     * @return the response; or a failure: the error of the other node, {@link ErrorReason#NO_LEADER} if the request was certainly not sent, or {@link ErrorReason#OUTCOME_UNKNOWN}
+     */
+    <Q, A> CompletionStage<A> forward(
+            Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {
+        Peer peer = peer(member);
+        Forwarded<A> forwarded = new Forwarded<>(member);
+        ClientCall<Q, A> call = ClientInterceptors.intercept(peer.channel(), marker(member))
+                .newCall(
+                        method,
+                        options.withDeadlineAfter(timeLeft.toNanos(), TimeUnit.NANOSECONDS)
+                                .withStreamTracerFactory(forwarded));
+        peer.start(call, () -> ClientCalls.asyncUnaryCall(call, request, forwarded));
+        return forwarded.response.whenComplete((response, failure) -> {
+            peer.calls.remove(call);
+            if (failure instanceof StatusRuntimeException refusal
+                    && refusal.getTrailers() != null
+                    && refusal.getTrailers().containsKey(WRONG_NODE)) {
+                cluster.reportWrongPeer(String.valueOf(refusal.getStatus().getDescription()));
+            }
+        });
+    }
+
+    /**
+     * Asks a node for its state.
+     *
+     * @return the state; fails if the node does not answer within a second, or another node answers
+     */
+    public CompletionStage<GetNodeStatusResponse> status(Cluster.Member member) {
+        Forwarded<GetNodeStatusResponse> status = new Forwarded<>(member);
+        ClientCalls.asyncUnaryCall(
+                peer(member)
+                        .channel()
+                        .newCall(
+                                ClusterServiceGrpc.getGetNodeStatusMethod(),
+                                CallOptions.DEFAULT.withDeadlineAfter(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)),
+                GetNodeStatusRequest.getDefaultInstance(),
+                status);
+        return status.response.thenApply(answer -> {
+            mismatch(member.id(), cluster.clusterId(), answer.getNodeId(), answer.getClusterId())
+                    .ifPresent(wrong -> {
+                        cluster.reportWrongPeer(wrong);
+                        throw ApiException.because(ErrorReason.MEMBER_NOT_READY, wrong);
+                    });
+            return answer;
+        });
+    }
+
+    /**
+     * Cancels the requests that are under way to other nodes than the new leader, because they might hang there.
+     *
+     * @param leader the new leader
+     */
+    public void followLeader(Cluster.Member leader) {
+        peers.forEach((endpoint, peer) -> {
+            if (!endpoint.equals(leader.endpoint())) {
+                peer.cancelCalls("the leader changed to " + leader.id());
+            }
+        });
+    }
+
+    private Peer peer(Cluster.Member member) {
+        return peers.computeIfAbsent(member.endpoint(), endpoint -> new Peer(endpoint, ioThreads, security));
+    }
+
+    @Override
+    public void close() {
+        peers.values().forEach(peer -> peer.channel.shutdownNow());
+        long deadline = System.nanoTime() + CLOSE_NANOS;
+        // gRPC logs errors if its threads end while it still resolves the name of a node.
+        for (Peer peer : peers.values()) {
+            try {
+                boolean unused = peer.channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return;
+            }
+        }
+    }
+
+    /** The connection to one node. */
+    private static final class Peer {
+        private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
+
+        /** gRPC itself waits for a second after a failure, and then longer and longer. */
+        private static final long RECONNECT_NANOS = 100_000_000;
+
+        private static final int MAX_RESPONSE_BYTES = 16 << 20;
+
+        /** Released versions send errors that are larger than gRPC's default limit. */
+        private static final int MAX_ERROR_BYTES = 1 << 20;
+
+        final ManagedChannel channel;
+        final Set<ClientCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
+        private final AtomicInteger cancellations = new AtomicInteger();
+        private final AtomicLong reconnectedAt = new AtomicLong(System.nanoTime());
+
+        Peer(String endpoint, EventLoopGroup ioThreads, DoorSecurity security) {
+            NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + endpoint)
+                    .eventLoopGroup(ioThreads)
+                    .channelType(NioSocketChannel.class)
+                    .directExecutor()
+                    .proxyDetector(address -> null)
+                    .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+                    .maxInboundMessageSize(MAX_RESPONSE_BYTES)
+                    .maxInboundMetadataSize(MAX_ERROR_BYTES)
+                    .keepAliveTime(10, TimeUnit.SECONDS)
+                    .keepAliveTimeout(3, TimeUnit.SECONDS)
+                    // Clients whose own connection to the leader is dead come here, so this one must work.
+                    .keepAliveWithoutCalls(true);
+            security.secure(builder);
+            channel = builder.build();
+        }
+
+        Channel channel() {
+            if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+                long last = reconnectedAt.get();
+                long now = System.nanoTime();
+                if (now - last > RECONNECT_NANOS && reconnectedAt.compareAndSet(last, now)) {
+                    channel.resetConnectBackoff();
+                }
+            }
+            return channel;
+        }
+
+        void start(ClientCall<?, ?> call, Runnable start) {
+            int before = cancellations.get();
+            start.run();
+            calls.add(call);
+            if (cancellations.get() != before) {
+                call.cancel("the leader changed", null); // cancelCalls may have missed it
+            }
+        }
+
+        void cancelCalls(String reason) {
+            cancellations.incrementAndGet();
+            calls.forEach(call -> call.cancel(reason, null));
+        }
+    }
+
+    /** A forwarded request. Remembers whether it was sent at all. */
+    private static final class Forwarded<A> extends ClientStreamTracer.Factory implements StreamObserver<A> {
+        final CompletableFuture<A> response = new CompletableFuture<>();
+        private final Cluster.Member member;
+        private @Nullable A value;
+
+        // Written by the thread of the connection, read by the one that ends the call.
+        private volatile boolean wasSent;
+
+        Forwarded(Cluster.Member member) {
+            this.member = member;
+        }
+
+        @Override
+        public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+            return new ClientStreamTracer() {
+                @Override
+                public void outboundHeaders() {
+                    wasSent = true;
+                }
+            };
+        }
+
+        @Override
+        public void onNext(A received) {
+            value = received;
+        }
+
+        @Override
+        public void onCompleted() {
+            response.complete(value);
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            response.completeExceptionally(
+                    StatusMapper.reason(failure).isPresent() ? failure : connectionFailure(failure));
+        }
+
+        private Throwable connectionFailure(Throwable failure) {
+            if (!wasSent) {
+                return ApiException.because(
+                        ErrorReason.NO_LEADER,
+                        "the leader " + member.id() + " at " + member.endpoint() + " cannot be reached");
+            }
+            String cause = failure instanceof StatusRuntimeException it
+                    ? it.getStatus().getCode().name()
+                    : failure.toString();
+            return ApiException.because(
+                    ErrorReason.OUTCOME_UNKNOWN,
+                    "the leader " + member.id() + " did not answer (" + cause + "); repeat the request");
+        }
+    }
+}

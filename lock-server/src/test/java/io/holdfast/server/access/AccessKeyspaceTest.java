@@ -1,0 +1,124 @@
+package io.holdfast.server.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
+import io.holdfast.core.image.Changes;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.Limits;
+import io.holdfast.core.model.Position;
+import io.holdfast.v1.AccessRule;
+import io.holdfast.v1.AccessRule.Permission;
+import io.holdfast.v1.ChangeAccessRequest;
+import io.holdfast.v1.ChangeAccessRequest.SetPermissions;
+import io.holdfast.v1.ChangeAccessRequest.TokenChange;
+import io.holdfast.v1.ErrorReason;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class AccessKeyspaceTest {
+    private static final ByteString HASH = ByteString.copyFrom(new byte[] {(byte) 0xff, 0, 10, 13, 1});
+
+    private final LockTable table = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
+
+    @BeforeEach
+    void raiseFeatureLevel() {
+        var unused = table.apply(new Position(1, 0, 0), List.of(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST)));
+    }
+
+    /** {@return the reason of the refusal; null if the change was made} */
+    private @Nullable ErrorReason change(ChangeAccessRequest.Builder change, String secret) {
+        Command command =
+                new Command.OnKeyspace(AccessKeyspace.TYPE.id(), AccessKeyspace.encode(change.build(), 1_000, secret));
+        Outcome outcome = table.apply(new Position(table.appliedIndex() + 1, 0, 0), List.of(command))
+                .outcomes()
+                .get(0);
+        return AccessKeyspace.refusal((Outcome.KeyspaceReply) outcome)
+                .map(Map.Entry::getKey)
+                .orElse(null);
+    }
+
+    private static ChangeAccessRequest.Builder rules(String name, Permission permission, String prefix) {
+        return ChangeAccessRequest.newBuilder()
+                .setSetPermissions(SetPermissions.newBuilder()
+                        .setName(name)
+                        .addPermissions(AccessRule.newBuilder()
+                                .setPermission(permission)
+                                .setPrefix(prefix)));
+    }
+
+    private static TokenChange token(String name, ByteString hash) {
+        return TokenChange.newBuilder().setName(name).setSha256(hash).build();
+    }
+
+    private AccessPolicy policy() {
+        return AccessKeyspace.of(table).policy();
+    }
+
+    @Test
+    void a_snapshot_restores_principals_tokens_and_the_secret_of_the_nodes() {
+        assertThat(change(rules("käse", Permission.ACQUIRE, "naïve/"), "5ec2e7"))
+                .isNull();
+        assertThat(change(ChangeAccessRequest.newBuilder().setAddToken(token("käse", HASH)), "0f0f0f"))
+                .isNull();
+        Changes changes = table.takeChanges();
+
+        LockTable restored = LockTable.restore(Limits.DEFAULT, changes.store(), changes.present(), NodeKeyspaces.ALL);
+
+        assertThat(restored.digest()).isEqualTo(table.digest());
+        AccessPolicy policy = AccessKeyspace.of(restored).policy();
+        assertThat(policy.nodeSecret()).isEqualTo("5ec2e7");
+        assertThat(policy.byTokenHash(HASH)).hasValueSatisfying(it -> {
+            assertThat(it.name()).isEqualTo("käse");
+            assertThat(it.can(Permission.ACQUIRE, "naïve/1")).isTrue();
+            assertThat(it.can(Permission.READ, "naïve/1")).isTrue();
+            assertThat(it.can(Permission.ACQUIRE, "other/1")).isFalse();
+            assertThat(it.can(Permission.REVOKE, "naïve/1")).isFalse();
+        });
+    }
+
+    @Test
+    void the_last_administrator_cannot_be_lost() {
+        ChangeAccessRequest.Builder enable = ChangeAccessRequest.newBuilder().setIsRequired(true);
+        assertThat(change(enable, "5ec2e7")).isEqualTo(ErrorReason.NO_ADMINISTRATOR);
+        assertThat(change(rules("ops", Permission.ADMIN, ""), "5ec2e7")).isNull();
+        assertThat(change(enable, "5ec2e7")).isEqualTo(ErrorReason.NO_ADMINISTRATOR); // ops has no token
+        assertThat(change(ChangeAccessRequest.newBuilder().setAddToken(token("ops", HASH)), "5ec2e7"))
+                .isNull();
+        assertThat(change(enable, "5ec2e7")).isNull();
+
+        assertThat(change(ChangeAccessRequest.newBuilder().setRemoveToken(token("ops", HASH)), "5ec2e7"))
+                .isEqualTo(ErrorReason.NO_ADMINISTRATOR);
+        assertThat(change(ChangeAccessRequest.newBuilder().setDeletePrincipal("ops"), "5ec2e7"))
+                .isEqualTo(ErrorReason.NO_ADMINISTRATOR);
+        assertThat(change(rules("ops", Permission.ADMIN, "orders/"), "5ec2e7")).isEqualTo(ErrorReason.NO_ADMINISTRATOR);
+        assertThat(policy().byTokenHash(HASH))
+                .hasValueSatisfying(it -> assertThat(it.isAdministrator()).isTrue());
+        assertThat(policy().isRequired()).isTrue();
+
+        assertThat(change(ChangeAccessRequest.newBuilder().setIsRequired(false), "5ec2e7"))
+                .isNull();
+        assertThat(change(ChangeAccessRequest.newBuilder().setDeletePrincipal("ops"), "5ec2e7"))
+                .isNull();
+        assertThat(policy().isEmpty()).isTrue();
+    }
+
+    @Test
+    void a_token_belongs_to_one_principal() {
+        assertThat(change(rules("a", Permission.READ, ""), "5ec2e7")).isNull();
+        assertThat(change(rules("b", Permission.READ, ""), "5ec2e7")).isNull();
+        assertThat(change(ChangeAccessRequest.newBuilder().setAddToken(token("a", HASH)), "5ec2e7"))
+                .isNull();
+
+        assertThat(change(ChangeAccessRequest.newBuilder().setAddToken(token("b", HASH)), "5ec2e7"))
+                .isEqualTo(ErrorReason.INVALID_FIELD);
+        assertThat(change(ChangeAccessRequest.newBuilder().setAddToken(token("c", HASH)), "5ec2e7"))
+                .isEqualTo(ErrorReason.NO_SUCH_PRINCIPAL);
+    }
+}

@@ -1,0 +1,102 @@
+package io.holdfast.server.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.StatusProto;
+import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.server.grpc.Replies;
+import io.holdfast.server.grpc.Requests;
+import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.v1.CallAnswers;
+import io.holdfast.v1.CallServiceGrpc;
+import io.holdfast.v1.Calls;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.GetNodeStatusRequest;
+import io.holdfast.v1.KeepAliveRequest;
+import io.holdfast.v1.KeepAliveResponse;
+import io.holdfast.v1.RenewLeasesRequest;
+import io.holdfast.v1.SessionServiceGrpc;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A door that asks for access tokens. */
+class AccessTokensTest {
+    private static final String TOKEN = "a-token-0123456789";
+
+    @TempDir
+    Path folder;
+
+    private Path file;
+    private TestDoor door;
+    private Channel channel;
+
+    @BeforeEach
+    void open() throws IOException {
+        file = Files.writeString(folder.resolve("tokens"), TOKEN + "\n");
+        door = TestDoor.leading(DoorSecurity.withTokens(file));
+        channel = ClientInterceptors.intercept(
+                door.channel, MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(TOKEN)));
+    }
+
+    @AfterEach
+    void close() {
+        door.close();
+    }
+
+    @Test
+    void a_removed_token_no_longer_works_on_open_streams() throws Exception {
+        Replies<KeepAliveResponse> renewed = new Replies<>();
+        StreamObserver<KeepAliveRequest> renewals =
+                SessionServiceGrpc.newStub(channel).keepAlive(renewed);
+        renewals.onNext(renewal(1));
+        assertThat(renewed.next().getNumber()).isOne();
+        Replies<CallAnswers> answered = new Replies<>();
+        StreamObserver<Calls> calls = CallServiceGrpc.newStub(channel).carryCalls(answered);
+        calls.onNext(nodeStatus(1));
+        assertThat(answered.next().getAnswers(0).hasError()).isFalse();
+
+        Files.writeString(file, "another-" + TOKEN + "\n");
+        await().until(this::isDenied);
+
+        renewals.onNext(renewal(2));
+        assertThat(renewed.end()).isEqualTo("ACCESS_DENIED");
+        calls.onNext(nodeStatus(2));
+        var refusal = StatusProto.toStatusRuntimeException(
+                com.google.rpc.Status.parseFrom(answered.next().getAnswers(0).getError()));
+        assertThat(TestDoor.infoOf(refusal).getReason()).isEqualTo("ACCESS_DENIED");
+    }
+
+    private boolean isDenied() {
+        StatusRuntimeException failure = catchThrowableOfType(
+                StatusRuntimeException.class,
+                () -> ClusterServiceGrpc.newBlockingStub(channel)
+                        .getNodeStatus(GetNodeStatusRequest.getDefaultInstance()));
+        return failure != null && TestDoor.infoOf(failure).getReason().equals("ACCESS_DENIED");
+    }
+
+    private static KeepAliveRequest renewal(long number) {
+        return KeepAliveRequest.newBuilder()
+                .setNumber(number)
+                .setLeases(RenewLeasesRequest.newBuilder().addSessionIds(Requests.id(1)))
+                .build();
+    }
+
+    private static Calls nodeStatus(long number) {
+        return Calls.newBuilder()
+                .addCalls(Calls.Call.newBuilder()
+                        .setNumber(number)
+                        .setMethod(ClusterServiceGrpc.getGetNodeStatusMethod().getFullMethodName()))
+                .build();
+    }
+}

@@ -1,0 +1,223 @@
+package io.holdfast.server.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.Message;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.server.grpc.Replies;
+import io.holdfast.server.grpc.Requests;
+import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.v1.AccessProto;
+import io.holdfast.v1.AccessRule.Permission;
+import io.holdfast.v1.AccessServiceGrpc;
+import io.holdfast.v1.CallServiceGrpc;
+import io.holdfast.v1.ChangeAccessRequest;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.GetCallerRequest;
+import io.holdfast.v1.GetLockRequest;
+import io.holdfast.v1.HoldfastProto;
+import io.holdfast.v1.InspectServiceGrpc;
+import io.holdfast.v1.ListLocksRequest;
+import io.holdfast.v1.LockServiceGrpc;
+import io.holdfast.v1.SessionServiceGrpc;
+import io.holdfast.v1.WatchRequest;
+import io.holdfast.v1.WatchResponse;
+import io.holdfast.v1.WatchServiceGrpc;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Permissions at the client port. {@code HttpPermissionsTest} has the same table for HTTP. */
+class PermissionsTest {
+    private final AccessControl access = new AccessControl(Optional.empty(), AuditLog.NONE);
+    private final TestDoor door = TestDoor.leading(DoorSecurity.plain(access));
+
+    @AfterEach
+    void close() {
+        door.close();
+    }
+
+    @Test
+    void the_manual_names_the_permission_of_each_method() throws IOException {
+        Map<String, Permission> manual = new TreeMap<>();
+        PermissionCases.manual().forEach((method, row) -> manual.put(method, row.permission()));
+        Map<String, Permission> present = new TreeMap<>();
+        MethodPermissions.table()
+                .forEach((method, permission) -> present.put(method.substring(method.indexOf('/') + 1), permission));
+        present.remove("CarryCalls"); // each call on such a stream is checked by itself
+
+        assertThat(manual).isEqualTo(present);
+        assertThat(present.keySet())
+                .containsExactlyInAnyOrderElementsOf(
+                        Stream.of(HoldfastProto.getDescriptor(), AccessProto.getDescriptor())
+                                .map(FileDescriptor::getServices)
+                                .flatMap(List::stream)
+                                .flatMap(service -> service.getMethods().stream())
+                                .map(method -> method.getName())
+                                .toList());
+    }
+
+    @Test
+    void each_method_needs_valid_credentials_and_its_permission() throws Exception {
+        PermissionCases.create(door, access);
+        Map<String, PermissionCases.Row> manual = PermissionCases.manual();
+        List<ServiceDescriptor> services = List.of(
+                LockServiceGrpc.getServiceDescriptor(),
+                SessionServiceGrpc.getServiceDescriptor(),
+                InspectServiceGrpc.getServiceDescriptor(),
+                ClusterServiceGrpc.getServiceDescriptor(),
+                WatchServiceGrpc.getServiceDescriptor(),
+                AccessServiceGrpc.getServiceDescriptor());
+        for (ServiceDescriptor service : services) {
+            for (MethodDescriptor<?, ?> method : service.getMethods()) {
+                PermissionCases.Row row = Objects.requireNonNull(manual.get(method.getBareMethodName()));
+                assertThat(call(method, Optional.empty()))
+                        .as("%s without a token", method)
+                        .isEqualTo("UNAUTHENTICATED");
+                assertThat(call(method, Optional.of("wrong-0123456789012")))
+                        .as("%s with a wrong token", method)
+                        .isEqualTo("UNAUTHENTICATED");
+                if (row.otherToken().isPresent()) {
+                    assertThat(call(method, row.otherToken()))
+                            .as("%s for other locks", method)
+                            .isEqualTo("PERMISSION_DENIED");
+                }
+                assertThat(call(method, Optional.of(row.token())))
+                        .as("%s with the permission", method)
+                        .isNotIn("UNAUTHENTICATED", "PERMISSION_DENIED");
+            }
+        }
+        assertThat(call(CallServiceGrpc.getCarryCallsMethod(), Optional.empty()))
+                .isEqualTo("UNAUTHENTICATED");
+    }
+
+    /** Sends one request, and returns the status; OK as soon as there is a response. */
+    private <Q, A> String call(MethodDescriptor<Q, A> method, Optional<String> token) throws Exception {
+        PrototypeMarshaller<Q> marshaller = (PrototypeMarshaller<Q>) method.getRequestMarshaller();
+        @SuppressWarnings("unchecked")
+        Q request = (Q) PermissionCases.request((Message) Objects.requireNonNull(marshaller.getMessagePrototype()));
+        CompletableFuture<String> result = new CompletableFuture<>();
+        ClientCall<Q, A> call = door.channel.newCall(method, CallOptions.DEFAULT);
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onHeaders(Metadata headers) {
+                        result.complete("OK");
+                    }
+
+                    @Override
+                    public void onMessage(A response) {
+                        result.complete("OK");
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        result.complete(status.getCode().name());
+                    }
+                },
+                token.map(AccessControl::headers).orElseGet(Metadata::new));
+        call.request(1);
+        call.sendMessage(request);
+        call.halfClose();
+        try {
+            return result.get();
+        } finally {
+            call.cancel("the test knows the result", null);
+        }
+    }
+
+    private AccessServiceGrpc.AccessServiceBlockingStub as(String token) {
+        return AccessServiceGrpc.newBlockingStub(door.channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(token)));
+    }
+
+    @Test
+    void without_principals_everybody_can_do_everything() {
+        assertThat(AccessServiceGrpc.newBlockingStub(door.channel)
+                        .getCaller(GetCallerRequest.getDefaultInstance())
+                        .getPermissions(0)
+                        .getPermission())
+                .isEqualTo(Permission.ADMIN);
+    }
+
+    @Test
+    void a_removed_token_ends_requests_and_open_streams() throws Exception {
+        PermissionCases.create(door, access);
+        String token = new PermissionCases.Row(Permission.WATCH, false).token();
+        Replies<WatchResponse> events = new Replies<>();
+        WatchServiceGrpc.newStub(door.channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(token)))
+                .watch(
+                        WatchRequest.newBuilder()
+                                .setPrefix("orders/")
+                                .setProgressMs(100)
+                                .build(),
+                        (StreamObserver<WatchResponse>) events);
+        WatchResponse unused = events.next();
+        assertThat(as(token).getCaller(GetCallerRequest.getDefaultInstance()).getName())
+                .isEqualTo("p2-orders");
+
+        PermissionCases.change(
+                door,
+                access,
+                ChangeAccessRequest.newBuilder()
+                        .setRemoveToken(PermissionCases.token("p2-orders", token))
+                        .build());
+        access.recheckStreams();
+
+        assertThat(events.end()).isEqualTo("ACCESS_DENIED");
+        assertThatThrownBy(() -> as(token).getCaller(GetCallerRequest.getDefaultInstance()))
+                .isInstanceOf(StatusRuntimeException.class)
+                .hasMessageContaining("the access token of the request is not valid");
+    }
+
+    @Test
+    void only_administrators_see_the_ids_of_other_owners() {
+        PermissionCases.create(door, access);
+        var owner = stub(new PermissionCases.Row(Permission.ACQUIRE, false).token());
+        var reader = stub(new PermissionCases.Row(Permission.READ, false).token());
+        var admin = stub(new PermissionCases.Row(Permission.ADMIN, true).token());
+
+        assertThat(owner.acquire(Requests.acquire("orders/1", "secret-id").build())
+                        .getGranted()
+                        .getOwner()
+                        .getId())
+                .isEqualTo("secret-id");
+
+        GetLockRequest get = GetLockRequest.newBuilder().setName("orders/1").build();
+        assertThat(admin.getLock(get).toString()).contains("secret-id");
+        String hidden = reader.getLock(get).getLock().getHolders(0).getOwner().getId();
+        assertThat(hidden).startsWith("hidden-").doesNotContain("secret");
+        assertThat(reader.listLocks(ListLocksRequest.newBuilder()
+                                .setPrefix("orders/")
+                                .build())
+                        .getLocks(0)
+                        .getHolders(0)
+                        .getOwner()
+                        .getId())
+                .isEqualTo(hidden);
+    }
+
+    private LockServiceGrpc.LockServiceBlockingStub stub(String token) {
+        return LockServiceGrpc.newBlockingStub(door.channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(token)));
+    }
+}
