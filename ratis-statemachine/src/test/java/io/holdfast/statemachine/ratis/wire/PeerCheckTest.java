@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks replies to node n1. {@code ClusterIdTest} and {@code LateRequestsTest} send requests to real nodes. */
+/** Checks replies to node n1. {@code ClusterIdIT} and {@code LateRequestsIT} send requests to real nodes. */
 class PeerCheckTest {
     private static final ClusterId OWN = ClusterId.ofEntry(1, new byte[] {1});
     private static final ClusterId OTHER = ClusterId.ofEntry(1, new byte[] {2});

@@ -67,7 +67,7 @@ class ReplicationGateTest {
         }
     }
 
-    /** {@code LateRequestsTest} uses the real log. */
+    /** {@code LateRequestsIT} uses the real log. */
     private static final class EmptyLog implements LocalLog {
         @Override
         public <T> T withFixedTerm(CheckedSupplier<T, IOException> work) throws IOException {

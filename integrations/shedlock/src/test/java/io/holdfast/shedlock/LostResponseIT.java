@@ -1,0 +1,146 @@
+package io.holdfast.shedlock;
+
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.spi.Agenda;
+import io.holdfast.client.spi.ClientClock;
+import io.holdfast.client.spi.ClientPorts;
+import io.holdfast.client.spi.Endpoints;
+import io.holdfast.testing.RealHoldfast;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The cluster executes requests, but its responses do not arrive, or too late. */
+@Timeout(60)
+class LostResponseIT {
+    private static final LockConfiguration JOB = new LockConfiguration(Instant.EPOCH, "job", ofMinutes(10), ZERO);
+
+    private final RealHoldfast holdfast = RealHoldfast.start();
+    private final OneWayConnection connection = new OneWayConnection(holdfast.endpoint());
+    private final HoldfastClient client = HoldfastClient.builder()
+            .endpoints(List.of(holdfast.endpoint()))
+            .timeout(ofSeconds(2))
+            .ports(new ClientPorts(ClientClock.SYSTEM, Agenda.thread(), connection, Runnable::run))
+            .build();
+    private final HoldfastLockProvider provider = new HoldfastLockProvider(client);
+
+    @AfterEach
+    void close() {
+        client.close();
+        holdfast.close();
+    }
+
+    /** Tries until the lock is granted: on a busy machine, the node can need longer than the client's timeout. */
+    private SimpleLock lock() {
+        Optional<SimpleLock> lock = Optional.empty();
+        while (lock.isEmpty()) {
+            lock = provider.lock(JOB);
+        }
+        return lock.get();
+    }
+
+    @Test
+    void a_lock_that_was_granted_without_an_answer_is_released_by_the_next_run() throws InterruptedException {
+        lock().unlock(); // the client is connected
+        connection.losesResponses = true;
+        assertThat(provider.lock(JOB)).isEmpty();
+        assertThat(holdfast.client().get("job", false)).isPresent();
+
+        connection.losesResponses = false;
+        lock().unlock(); // otherwise it would be locked for 10 minutes
+    }
+
+    @Test
+    void an_extension_is_repeated_until_a_node_answers() throws Exception {
+        SimpleLock running = lock();
+        connection.losesResponses = true;
+        CompletableFuture<Optional<SimpleLock>> extended =
+                CompletableFuture.supplyAsync(() -> running.extend(ofMinutes(10), ZERO));
+
+        Thread.sleep(ofSeconds(3)); // longer than the client's timeout
+        assertThat(extended).isNotDone();
+        connection.losesResponses = false;
+
+        assertThat(extended.get()).isPresent();
+    }
+
+    @Test
+    void a_job_does_not_start_if_its_lease_is_over_when_the_response_arrives() {
+        lock().unlock(); // the client is connected
+        connection.delayMillis = 300;
+
+        assertThat(provider.lock(new LockConfiguration(Instant.EPOCH, "job", ofMillis(200), ZERO)))
+                .isEmpty();
+    }
+
+    /** A connection to a node. It can lose or delay what the node sends. */
+    private static final class OneWayConnection implements Endpoints, ClientInterceptor {
+        private final ManagedChannel channel;
+        volatile boolean losesResponses;
+        volatile long delayMillis;
+
+        OneWayConnection(String endpoint) {
+            channel = ManagedChannelBuilder.forTarget(endpoint).usePlaintext().build();
+        }
+
+        @Override
+        public Channel to(String endpoint) {
+            return ClientInterceptors.intercept(channel, this);
+        }
+
+        @Override
+        public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+                @Override
+                public void start(Listener<R> listener, Metadata headers) {
+                    super.start(
+                            new SimpleForwardingClientCallListener<>(listener) {
+                                @Override
+                                public void onMessage(R message) {
+                                    LockSupport.parkNanos(ofMillis(delayMillis).toNanos());
+                                    if (!losesResponses) {
+                                        super.onMessage(message);
+                                    }
+                                }
+
+                                @Override
+                                public void onClose(Status status, Metadata trailers) {
+                                    super.onClose(losesResponses ? Status.UNAVAILABLE : status, trailers);
+                                }
+                            },
+                            headers);
+                }
+            };
+        }
+
+        @Override
+        public void close() {
+            channel.shutdownNow();
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package io.holdfast.jepsen.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.jepsen.checker.Rules;
+import io.holdfast.jepsen.checker.Verdict;
+import io.holdfast.jepsen.evidence.Evidence;
+import io.holdfast.jepsen.load.Workload;
+import io.holdfast.jepsen.network.ProxyNetwork;
+import io.holdfast.jepsen.process.ClassArchive;
+import io.holdfast.jepsen.process.JavaCommand;
+import io.holdfast.jepsen.run.FaultRun;
+import io.holdfast.jepsen.run.RunSpec;
+import io.holdfast.jepsen.spec.TraceCheck;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Short runs of {@code holdfast-faults}. The folder of a run is kept if it breaks a rule. */
+@Tag("faults")
+class FaultRunIT {
+    private static final int SECONDS = 20;
+
+    @ParameterizedTest
+    @CsvSource({
+        "LOCK, leader-kill partition-leader",
+        "FENCED, client-pause lost-answers",
+        "SEMAPHORE, members snapshots client-kill",
+        "LOCK, disk-stall peer-replies",
+        "LOCK, disk-stall-kill",
+        "HOLDERS, leader-kill client-cut",
+        "HOLDERS, restore",
+        "READ_WRITE, snapshot-replies",
+        "LOCK, late-messages",
+        "REDIS_MIXED, permissions-restart",
+        // Not both at the same time: a renewal could then fail on each way to the leader, until the lease is over.
+        "FENCED, silent-nodes",
+        "FENCED, silent-clients",
+        "SEMAPHORE, idle-connections",
+        "REDIS_MIXED, leader-kill partition-leader"
+    })
+    void every_rule_is_kept_and_every_fault_takes_effect(Workload workload, String nemeses)
+            throws IOException, InterruptedException {
+        long seed = Long.getLong("holdfast.seed", System.nanoTime());
+        System.out.println("faults: -Dholdfast.seed=" + seed);
+        long electionTimeout = Long.getLong("holdfast.election-timeout", 0);
+        RunSpec spec = new RunSpec(
+                List.of(workload), List.of(nemeses.split(" ", -1)), SECONDS, seed, 3, 12, 3, electionTimeout);
+        Path folder = Path.of("target", "clusters", "run-" + spec.title() + "-" + System.currentTimeMillis());
+        JavaCommand java = ClassArchive.quickJava();
+        // The other workloads do the same in Raft.
+        boolean isTraced = workload == Workload.LOCK;
+        Evidence evidence = new FaultRun(
+                        spec, folder, isTraced ? FaultRun.tracing(java) : java, new FaultRun.Progress() {})
+                .run(new ProxyNetwork());
+        assertThat(Rules.check(evidence)).as("%s", folder).allMatch(Verdict::valid);
+        if (isTraced) {
+            Verdict trace = new TraceCheck(Path.of("..", "spec")).check(TraceCheck.traces(folder));
+            assertThat(trace.problems()).as("%s", folder).isEmpty();
+        }
+    }
+}

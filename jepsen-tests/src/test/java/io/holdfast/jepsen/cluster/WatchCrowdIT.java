@@ -1,0 +1,27 @@
+package io.holdfast.jepsen.cluster;
+
+import io.holdfast.jepsen.process.JavaCommand;
+import io.holdfast.jepsen.process.RealCluster;
+import io.holdfast.jepsen.support.CrowdRun;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Many watchers, a few of which read nothing. The test is small enough for every build. {@code build-tools/measure-watch} does it with ten thousand. */
+@Tag("faults")
+class WatchCrowdIT {
+    private static final String SMALL_BUFFER = "watch:\n  buffer-events: 1500\n";
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void each_watcher_receives_each_event_once_in_order_and_slow_watchers_are_disconnected() throws Exception {
+        try (RealCluster cluster = RealCluster.start(folder, 3, JavaCommand.likeThisJvm(), SMALL_BUFFER)) {
+            var run = new CrowdRun(300, 20, 100, 200, Duration.ofSeconds(15));
+            run.on(cluster).forEach(System.out::println);
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package io.holdfast.jepsen.spec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.jepsen.checker.Verdict;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Uses traces that real nodes have written during runs of the fault harness. Two of them had an error of {@code ConvictionIT} planted. */
+class TraceCheckIT {
+    private static final Path TRACES = Path.of("src", "test", "resources", "traces");
+
+    private final TraceCheck check = new TraceCheck(Path.of("..", "spec"));
+
+    @Test
+    void a_cluster_whose_leader_is_killed_follows_the_specification() throws IOException, InterruptedException {
+        // In two parts, like a long trace.
+        Verdict verdict =
+                new TraceCheck(Path.of("..", "spec"), 1_000).check(TraceCheck.traces(TRACES.resolve("leader-killed")));
+
+        assertThat(verdict.problems()).isEmpty();
+        assertThat(verdict.operations()).isGreaterThan(1_000);
+    }
+
+    @Test
+    void a_follower_must_not_confirm_entries_that_it_has_not_stored() throws IOException, InterruptedException {
+        Verdict verdict = check.check(TraceCheck.traces(TRACES.resolve("longer-repeated-request")));
+
+        assertThat(verdict.problems())
+                .singleElement()
+                .asString()
+                .contains("n2", "\"confirm\"", "\"entry\":[1,205],\"disk\":[1,175]");
+    }
+
+    @Test
+    void a_leader_must_not_apply_an_entry_before_a_majority_has_it() throws IOException, InterruptedException {
+        Verdict verdict = check.check(TraceCheck.traces(TRACES.resolve("answer-before-commit")));
+
+        assertThat(verdict.problems()).singleElement().asString().contains("n1", "\"members\"", "\"entry\":[2,0]");
+    }
+
+    /** The vote for the second leader is changed: its log ends before entries that the first leader has committed. */
+    @Test
+    void a_new_leader_must_have_all_committed_entries(@TempDir Path folder) throws IOException, InterruptedException {
+        Verdict verdict = check.check(
+                changed(folder, "n.", "\"term\":3,\"entry\":[1,170],\"own\"", "\"term\":3,\"entry\":[1,160],\"own\""));
+
+        assertThat(verdict.problems()).singleElement().asString().contains("elect", "n1");
+    }
+
+    /** At the end of the trace, n3 is in term 3 and has applied entry 100. */
+    @ParameterizedTest
+    @CsvSource({"1, 9999, false", "3, 100, false", "3, 9999, true"})
+    void members_are_taken_only_from_a_piece_of_the_present_leader_with_a_newer_state(
+            long term, long index, boolean isAllowed, @TempDir Path folder) throws IOException, InterruptedException {
+        Map<String, Path> traces = changed(folder, "", "", "");
+        Files.writeString(
+                traces.get("n3"),
+                "{\"at\":" + Long.MAX_VALUE + ",\"event\":\"take\",\"term\":" + term + ",\"entry\":["
+                        + (index == 100 ? 1 : 3) + "," + index
+                        + "],\"origin\":0,\"members\":[\"n1\",\"n2\"],\"previous\":[]}\n",
+                StandardOpenOption.APPEND);
+
+        assertThat(check.check(traces).problems())
+                .hasSize(isAllowed ? 0 : 1)
+                .allMatch(problem -> problem.contains("\"take\""));
+    }
+
+    /** One node gives another token than the others for the same log entry. */
+    @Test
+    void all_nodes_must_grant_the_same(@TempDir Path folder) throws IOException {
+        List<String> problems =
+                GrantTrace.problems(changed(folder, "n2", "[\"grant\",\"probe\",3932160]", "[\"grant\",\"probe\",7]"));
+
+        assertThat(problems).singleElement().asString().contains("log entry 60", "n1 did", "3932160", "n2 did", "7]");
+    }
+
+    @Test
+    void tokens_must_grow(@TempDir Path folder) throws IOException {
+        List<String> problems = GrantTrace.problems(changed(folder, "n.", "\"probe\",3932160]", "\"probe\",196608]"));
+
+        assertThat(problems).singleElement().asString().contains("log entry 60 grants [\"probe\",196608] after token");
+    }
+
+    @Test
+    void only_a_present_hold_can_end(@TempDir Path folder) throws IOException {
+        List<String> problems = GrantTrace.problems(changed(folder, "n.", "[\"grant\",\"probe\",3932160]", ""));
+
+        assertThat(problems).singleElement().asString().contains("ends [\"probe\",3932160], which is not held");
+    }
+
+    @Test
+    void lease_time_must_not_go_back(@TempDir Path folder) throws IOException {
+        List<String> problems =
+                GrantTrace.problems(changed(folder, "n.", "\"leaseTime\":20059453510", "\"leaseTime\":59453510"));
+
+        assertThat(problems).singleElement().asString().startsWith("log entry 60 sets the lease time back");
+    }
+
+    /** {@return the traces of a correct run, with another text in those of some nodes} */
+    private static Map<String, Path> changed(Path folder, String nodes, String text, String with) throws IOException {
+        for (Map.Entry<String, Path> trace :
+                TraceCheck.traces(TRACES.resolve("leader-killed")).entrySet()) {
+            String content = Files.readString(trace.getValue());
+            Files.writeString(
+                    folder.resolve(trace.getKey() + TraceCheck.SUFFIX),
+                    trace.getKey().matches(nodes) ? content.replace(text, with) : content);
+        }
+        return TraceCheck.traces(folder);
+    }
+}

@@ -1,0 +1,158 @@
+package io.holdfast.guard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The conditional update, in three databases. */
+class FencedUpdateIT {
+    @RegisterExtension
+    static final TestPostgres POSTGRES = new TestPostgres();
+
+    private static final FencedUpdate RESERVE = FencedUpdate.of("ticket_reservations")
+            .set("user_id = ?, status = 'SOLD'")
+            .where("ticket_id = ?");
+
+    @TempDir
+    Path folder;
+
+    enum Database {
+        POSTGRESQL,
+        H2,
+        SQLITE
+    }
+
+    private Connection connect(Database database) throws SQLException {
+        return switch (database) {
+            case POSTGRESQL -> POSTGRES.connect();
+            case H2 -> DriverManager.getConnection("jdbc:h2:" + folder.resolve("h2"));
+            case SQLITE ->
+                DriverManager.getConnection("jdbc:sqlite:" + folder.resolve("sqlite") + "?busy_timeout=20000");
+        };
+    }
+
+    private Connection filled(Database database) throws SQLException {
+        Connection connection = connect(database);
+        run(connection, "DROP TABLE IF EXISTS ticket_reservations");
+        run(
+                connection,
+                "CREATE TABLE ticket_reservations (ticket_id bigint PRIMARY KEY, user_id varchar(40),"
+                        + " last_fencing_token bigint, status varchar(10) NOT NULL)");
+        run(connection, "INSERT INTO ticket_reservations VALUES (7, NULL, NULL, 'FREE'), (8, NULL, 0, 'FREE')");
+        return connection;
+    }
+
+    private static void run(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    private static String row(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery("SELECT * FROM ticket_reservations WHERE ticket_id = 7")) {
+            rows.next();
+            return rows.getString("user_id") + " " + rows.getLong("last_fencing_token") + " "
+                    + rows.getString("status");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_stale_token_is_distinguished_from_a_missing_row(Database database) throws SQLException {
+        try (Connection connection = filled(database)) {
+            assertThat(RESERVE.execute(connection, 200, "ann", 7)).isEqualTo(new WriteResult.Accepted());
+            assertThat(RESERVE.execute(connection, 100, "bob", 7))
+                    .isEqualTo(new WriteResult.Stale("ticket_reservations [ticket_id = 7]", 100, OptionalLong.of(200)));
+            assertThat(RESERVE.execute(connection, 100, "bob", 9))
+                    .isEqualTo(new WriteResult.Missing("ticket_reservations [ticket_id = 9]"));
+            assertThat(row(connection)).isEqualTo("ann 200 SOLD");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_token_writes_many_times_unless_the_policy_says_once(Database database) throws SQLException {
+        FencedUpdate once = RESERVE.allowing(WritesPerGrant.ONE);
+        try (Connection connection = filled(database)) {
+            assertThat(once.execute(connection, 200, "ann", 7).isAccepted()).isTrue();
+            assertThat(once.execute(connection, 200, "amy", 7).isAccepted()).isFalse();
+            assertThat(RESERVE.execute(connection, 200, null, 7).isAccepted()).isTrue();
+            assertThat(RESERVE.execute(connection, 199, "bob", 7).isAccepted()).isFalse();
+            assertThat(row(connection)).isEqualTo("null 200 SOLD");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_claim_with_a_newer_token_blocks_writes_with_an_older_one(Database database) throws SQLException {
+        try (Connection connection = filled(database)) {
+            assertThat(RESERVE.claim(connection, 200, 7).isAccepted()).isTrue();
+            assertThat(row(connection)).isEqualTo("null 200 FREE");
+            assertThat(RESERVE.execute(connection, 100, "bob", 7).isAccepted()).isFalse();
+            assertThat(RESERVE.claim(connection, 100, 7).isAccepted()).isFalse();
+            assertThat(RESERVE.claim(connection, 200, 9)).isInstanceOf(WriteResult.Missing.class);
+            assertThat(RESERVE.execute(connection, 200, "ann", 7).isAccepted()).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void with_many_concurrent_writers_the_newest_token_stays(Database database) throws Exception {
+        int tokens = 300;
+        try (Connection connection = filled(database)) {
+            List<Long> accepted = Crowd.write(16, tokens, () -> writer(database));
+            assertThat(row(connection)).isEqualTo("user " + tokens + " " + tokens + " SOLD");
+            assertThat(accepted).contains((long) tokens).hasSizeLessThan(tokens);
+        }
+    }
+
+    private Crowd.Writer writer(Database database) throws SQLException {
+        Connection connection = connect(database);
+        return new Crowd.Writer() {
+            @Override
+            public boolean write(long token) throws SQLException {
+                return RESERVE.execute(connection, token, "user " + token, 7).isAccepted();
+            }
+
+            @Override
+            public void close() throws SQLException {
+                connection.close();
+            }
+        };
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_mistake_in_the_description_is_reported(Database database) throws SQLException {
+        try (Connection connection = filled(database)) {
+            connection.setAutoCommit(false);
+            FencedUpdate all = FencedUpdate.of("ticket_reservations").where("ticket_id > ?");
+            assertThatExceptionOfType(IllegalStateException.class)
+                    .isThrownBy(() -> all.execute(connection, 5, 1))
+                    .withMessageContaining("2 rows");
+            connection.rollback();
+            assertThatExceptionOfType(IllegalArgumentException.class)
+                    .isThrownBy(() -> RESERVE.execute(connection, 5, 7))
+                    .withMessageContaining("have 2");
+            assertThatExceptionOfType(IllegalArgumentException.class)
+                    .isThrownBy(() -> RESERVE.execute(connection, 0, "ann", 7));
+            assertThatExceptionOfType(IllegalArgumentException.class)
+                    .isThrownBy(() -> FencedUpdate.of("t").execute(connection, 5))
+                    .withMessageContaining("where");
+            assertThat(row(connection)).isEqualTo("null 0 FREE");
+        }
+    }
+}

@@ -1,0 +1,233 @@
+package io.holdfast.statemachine.ratis;
+
+import static io.holdfast.statemachine.ratis.Replicas.PATIENCE;
+import static io.holdfast.statemachine.ratis.Replicas.acquire;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.holdfast.core.command.Command;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.statemachine.disk.DamagedDataException;
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.ratis.Replicas.Replica;
+import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
+import io.holdfast.statemachine.ratis.config.RaftPeers;
+import io.holdfast.statemachine.ratis.config.RaftSettings;
+import io.holdfast.statemachine.ratis.folder.GroupFolder;
+import io.holdfast.statemachine.ratis.folder.RaftSeed;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.NodeIdentity;
+import io.holdfast.statemachine.ratis.wire.PeerConnection;
+import io.holdfast.statemachine.ratis.wire.PeerHeader;
+import io.holdfast.statemachine.ratis.wire.PeerTls;
+import io.holdfast.statemachine.snapshot.PinnedState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.client.impl.ClientProtoUtils;
+import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Real nodes get the id of their cluster, and refuse nodes of other clusters with the same name. */
+@Tag("faults")
+class ClusterIdIT {
+    private static final Command RAISE = new Command.RaiseFeatureLevel(FeatureLevel.CLUSTER_ID);
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void all_members_get_the_same_id_also_one_that_was_down_and_one_that_lost_its_disk() throws IOException {
+        try (Replicas replicas = Replicas.start(folder, 3)) {
+            replicas.commit(new Command.RaiseFeatureLevel(FeatureLevel.CLUSTER_ID - 1));
+            replicas.agreement();
+            assertThat(replicas.all()).allMatch(it -> it.node().clusterId().isEmpty());
+            Replica down = replicas.followers().get(0);
+            replicas.stop(down);
+
+            replicas.commit(RAISE);
+            ClusterId id = replicas.leader().node().clusterId().orElseThrow();
+            replicas.start(down.id());
+            replicas.agreement();
+            assertAllHave(replicas, id);
+
+            Replica lost = replicas.followers().get(0);
+            long indexBefore = membersIndex(replicas, replicas.leader());
+            replicas.stop(lost);
+            replicas.wipe(lost.id());
+            replicas.start(lost.id());
+            replicas.agreement();
+            assertAllHave(replicas, id);
+
+            // A late copy of its request to be removed: the members are the same again.
+            assertThatThrownBy(() -> askForRemoval(replicas, lost.id(), id, indexBefore))
+                    .hasMessageContaining("meant for the members of log entry " + indexBefore);
+            assertThat(replicas.leader().node().members()).hasSize(3);
+        }
+    }
+
+    @Test
+    void a_node_is_added_again_if_the_cluster_gets_its_id_while_the_node_rejoins() throws IOException {
+        try (Replicas replicas = Replicas.start(folder, 3)) {
+            replicas.commit(acquire("a", "x"));
+            replicas.agreement();
+            Replica lost = replicas.followers().get(0);
+            replicas.stop(lost);
+            replicas.wipe(lost.id());
+            GroupFolder log = GroupFolder.of(replicas.config(lost.id()));
+            replicas.start(lost.id());
+            // The node opens its log after its removal, and asks for its addition half a second later.
+            await().pollInterval(Duration.ofMillis(5)).atMost(PATIENCE).until(() -> Files.exists(log.current()));
+
+            replicas.commit(RAISE);
+
+            replicas.agreement();
+            assertAllHave(replicas, replicas.leader().node().clusterId().orElseThrow());
+        }
+    }
+
+    /** The node with the id never becomes a candidate, so only the other one can be the leader. */
+    @Test
+    void a_member_that_has_stored_the_entry_with_the_id_but_not_applied_it_can_be_elected() throws IOException {
+        try (Replicas replicas = Replicas.of(folder, 2).withLongElectionTimeout("n2")) {
+            replicas.startAll();
+            replicas.commit(RAISE);
+            replicas.agreement();
+            ClusterId id = replicas.leader().node().clusterId().orElseThrow();
+            replicas.stopAll();
+            NodeIdentity.delete(folder.resolve("n1"));
+
+            replicas.startAll();
+            replicas.commit(acquire("a", "x"));
+
+            assertAllHave(replicas, id);
+        }
+    }
+
+    @Test
+    void a_cluster_that_an_emptied_node_has_started_is_refused_and_both_sides_report_it() throws IOException {
+        try (Replicas replicas = Replicas.start(folder, 2)) {
+            replicas.commit(RAISE, acquire("a", "x"));
+            replicas.agreement();
+            ClusterId id = replicas.leader().node().clusterId().orElseThrow();
+            replicas.stopAll();
+            Folders.delete(folder.resolve("n1/raft"));
+            Recorder recorder = new Recorder();
+            RaftNodeConfig alone = Replicas.config("test", "n1", List.of(replicas.member("n1")), folder.resolve("n1"));
+
+            try (RaftNode second = RaftNode.start(alone, new LockStateMachine(recorder, recorder))) {
+                await().atMost(PATIENCE).until(recorder::leads);
+                assertThat(second.append(replicas.entry(RAISE)).join()).isTrue();
+                String other = second.clusterId().orElseThrow().value();
+                Replica first = replicas.start("n2");
+
+                await().atMost(PATIENCE).until(() -> !first.node().wrongPeers().isEmpty());
+                assertThat(first.node().wrongPeers())
+                        .containsExactly(
+                                "node n1 belongs to the cluster " + other + ", but n2 to the cluster " + id.value());
+                assertThat(second.wrongPeers())
+                        .containsExactly(
+                                "node n2 belongs to the cluster " + id.value() + ", but n1 to the cluster " + other);
+            }
+        }
+    }
+
+    @Test
+    void an_old_node_with_a_greater_term_does_not_lead_a_restored_cluster_that_has_no_leader_yet() throws Exception {
+        try (Replicas replicas = Replicas.start(folder, 3)) {
+            replicas.commit(acquire("a", "x"));
+            replicas.agreement();
+            Path backup = backup(replicas.leader().node());
+            assertThat(replicas.leader().node().transferLeadership(PATIENCE)).isTrue();
+            replicas.commit(acquire("lost", "x"));
+            replicas.agreement();
+            replicas.stopAll();
+            for (String id : List.of("n1", "n2")) {
+                replicas.wipe(id);
+                RaftSeed.plant(replicas.config(id), backup, 1L << 34, new byte[0]);
+            }
+
+            Replica restored = replicas.start("n1");
+            Replica old = replicas.start("n3");
+            await().atMost(PATIENCE)
+                    .until(() -> !old.node().wrongPeers().isEmpty()
+                            && !restored.node().wrongPeers().isEmpty());
+            assertThat(restored.node().status().term()).isEqualTo(1);
+            replicas.start("n2");
+            replicas.commit(acquire("b", "x"));
+            assertThat(old.node().clusterId()).isEmpty();
+
+            // Without its data it joins the restored cluster.
+            replicas.stop(old);
+            replicas.wipe("n3");
+            replicas.start("n3");
+            replicas.agreement();
+            assertThat(replicas.get("n3").node().clusterId())
+                    .isEqualTo(restored.node().clusterId());
+            assertThat(replicas.get("n3").tokenOf("lost")).isEmpty();
+        }
+    }
+
+    @Test
+    void a_node_with_a_damaged_id_does_not_start() throws IOException {
+        NodeIdentity.write(folder, ClusterId.ofEntry(7, new byte[0]));
+        Path file = folder.resolve("cluster-id");
+        Files.writeString(file, Files.readString(file).replace("entry 7", "entry 6"));
+
+        assertThatThrownBy(() -> NodeIdentity.read("n1", folder))
+                .isInstanceOf(DamagedDataException.class)
+                .hasMessageContaining(file.toString());
+    }
+
+    private static void assertAllHave(Replicas replicas, ClusterId id) {
+        assertThat(replicas.all()).allSatisfy(replica -> {
+            assertThat(replica.node().clusterId()).contains(id);
+            assertThat(replica.node().wrongPeers()).isEmpty();
+        });
+    }
+
+    private static long membersIndex(Replicas replicas, Replica replica) throws IOException {
+        return replica.machine()
+                .getServer()
+                .join()
+                .getDivision(RaftSettings.groupId(replicas.config(replica.id())))
+                .getRaftConf()
+                .getLogEntryIndex();
+    }
+
+    private static void askForRemoval(Replicas replicas, String nodeId, ClusterId id, long membersIndex)
+            throws IOException {
+        RaftNodeConfig leader = replicas.config(replicas.leader().id());
+        List<RaftNodeConfig.Member> others = leader.members().stream()
+                .filter(it -> !it.nodeId().equals(nodeId))
+                .toList();
+        RaftNettyServerRequestProto request = RaftNettyServerRequestProto.newBuilder()
+                .setSetConfigurationRequest(ClientProtoUtils.toSetConfigurationRequestProto(RaftPeers.change(
+                        RaftPeerId.valueOf(leader.nodeId()), RaftSettings.groupId(leader), leader.members(), others)))
+                .setUnknownFields(new PeerHeader(nodeId, Optional.of(id), OptionalLong.of(membersIndex)).fields())
+                .build();
+        try (PeerConnection connection = PeerConnection.open(leader.bindAddress(), PeerTls.none(), PATIENCE)) {
+            connection.ask(request, PATIENCE, reply -> {});
+        }
+    }
+
+    private Path backup(RaftNode node) throws Exception {
+        Path copy = Files.createDirectories(folder.resolve("backup"));
+        var unused = node.takeSnapshot().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        try (PinnedState pin = node.pinSnapshot().get()) {
+            for (Path file : pin.checkpoint().files()) {
+                Files.copy(file, copy.resolve(file.getFileName()));
+            }
+        }
+        return copy;
+    }
+}

@@ -1,0 +1,196 @@
+package io.holdfast.statemachine.ratis.wire;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.apache.ratis.proto.RaftProtos.GroupListReplyProto;
+import org.apache.ratis.proto.RaftProtos.GroupListRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
+import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the tests of the connections with TLS, and checks who is accepted. */
+class PeerTlsIT extends PeerConnectionsTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final char[] PASSWORD = "changeit".toCharArray();
+    private static final RaftNettyServerRequestProto VOTE = RaftNettyServerRequestProto.newBuilder()
+            .setRequestVoteRequest(RequestVoteRequestProto.getDefaultInstance())
+            .build();
+    private static final RaftNettyServerRequestProto PROBE = RaftNettyServerRequestProto.newBuilder()
+            .setGroupListRequest(GroupListRequestProto.getDefaultInstance())
+            .build();
+
+    @TempDir
+    static Path folder;
+
+    /** Contains the authority of the nodes, and certificates that it has signed. */
+    private static KeyStore ours;
+
+    private static KeyStore foreign;
+
+    @BeforeAll
+    static void makeCertificates() throws Exception {
+        ours = keys(
+                "ours.p12", "node=san=ip:127.0.0.1", "wildcard=san=dns:*.locks.example", "application=san=dns:shop");
+        foreign = keys("foreign.p12", "node=san=ip:127.0.0.1");
+    }
+
+    private static KeyStore keys(String file, String... certificates) throws Exception {
+        keytool(file, "ca", "-ext", "bc:c");
+        for (String certificate : certificates) {
+            String[] parts = certificate.split("=", 2);
+            keytool(file, parts[0], "-signer", "ca", "-ext", parts[1]);
+        }
+        return KeyStore.getInstance(folder.resolve(file).toFile(), PASSWORD);
+    }
+
+    private static void keytool(String file, String alias, String... more) throws Exception {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                "-J-XX:TieredStopAtLevel=1",
+                "-genkeypair"));
+        command.addAll(List.of("-keystore", folder.resolve(file).toString(), "-storepass", new String(PASSWORD)));
+        command.addAll(List.of("-groupname", "secp256r1", "-keyalg", "EC", "-alias", alias, "-dname", "CN=" + alias));
+        command.addAll(List.of(more));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+    }
+
+    private static PeerTls tls(KeyStore keys, String alias, boolean isRequired) {
+        try {
+            KeyStore own = KeyStore.getInstance("PKCS12");
+            own.load(null, null);
+            own.setKeyEntry(alias, keys.getKey(alias, PASSWORD), PASSWORD, keys.getCertificateChain(alias));
+            KeyManagerFactory key = KeyManagerFactory.getInstance("PKIX");
+            key.init(own, PASSWORD);
+            KeyStore authority = KeyStore.getInstance("PKCS12");
+            authority.load(null, null);
+            authority.setCertificateEntry("ca", Objects.requireNonNull(keys.getCertificate("ca")));
+            TrustManagerFactory trusted = TrustManagerFactory.getInstance("PKIX");
+            trusted.init(authority);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(key.getKeyManagers(), trusted.getTrustManagers(), null);
+            PeerTls tls = PeerTls.of(context, isRequired);
+            tls.addMembers(List.of("127.0.0.1:7411", "n1.locks.example:7411"));
+            return tls;
+        } catch (GeneralSecurityException | IOException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    @Override
+    PeerTls tls() {
+        return tls(ours, "node", false);
+    }
+
+    private static RaftNettyServerReplyProto answer(RaftNettyServerRequestProto request) {
+        return request.hasGroupListRequest()
+                ? RaftNettyServerReplyProto.newBuilder()
+                        .setGroupListReply(GroupListReplyProto.getDefaultInstance())
+                        .build()
+                : RaftNettyServerReplyProto.newBuilder()
+                        .setRequestVoteReply(RequestVoteReplyProto.getDefaultInstance())
+                        .build();
+    }
+
+    /** Sends a request from one node to another. */
+    private static RaftNettyServerReplyProto ask(PeerTls from, PeerTls to, RaftNettyServerRequestProto request)
+            throws IOException {
+        int port;
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port = free.getLocalPort();
+        }
+        try (RaftPortListener listener =
+                new RaftPortListener(PeerTlsIT::answer, "127.0.0.1:7401", to, new RaftPortCounts())) {
+            listener.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            try (PeerConnection connection = PeerConnection.open("127.0.0.1:" + port, from, PATIENCE)) {
+                return connection.ask(request, PATIENCE, reply -> {});
+            }
+        }
+    }
+
+    @Test
+    void members_accept_each_other() throws Exception {
+        PeerTls node = tls(ours, "node", true);
+
+        assertThat(ask(node, node, VOTE).hasRequestVoteReply()).isTrue();
+        assertThat(ask(tls(ours, "wildcard", true), node, VOTE).hasRequestVoteReply())
+                .isTrue();
+    }
+
+    @Test
+    void a_node_without_tls_is_refused_if_tls_is_required_and_learns_why() {
+        PeerTls required = tls(ours, "node", true);
+
+        assertThatThrownBy(() -> ask(PeerTls.none(), required, VOTE))
+                .isInstanceOf(RefusedException.class)
+                .hasMessageContaining("does not use TLS, which tls.raft requires");
+        assertThatThrownBy(() -> ask(required, PeerTls.none(), VOTE)).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void nodes_with_and_without_tls_can_talk_while_it_is_optional() throws Exception {
+        PeerTls optional = tls(ours, "node", false);
+
+        assertThat(ask(optional, PeerTls.none(), VOTE).hasRequestVoteReply()).isTrue();
+        assertThat(ask(PeerTls.none(), optional, VOTE).hasRequestVoteReply()).isTrue();
+        assertThat(ask(optional, tls(ours, "node", true), VOTE).hasRequestVoteReply())
+                .isTrue();
+    }
+
+    @Test
+    void a_certificate_of_another_authority_is_refused_by_both_sides() {
+        PeerTls node = tls(ours, "node", true);
+        PeerTls stranger = tls(foreign, "node", true);
+
+        assertThatThrownBy(() -> ask(stranger, node, PROBE)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> ask(node, stranger, PROBE)).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void an_application_with_a_certificate_of_the_authority_can_only_ask_for_the_members() throws Exception {
+        PeerTls node = tls(ours, "node", true);
+        PeerTls application = tls(ours, "application", true);
+
+        assertThat(ask(application, node, PROBE).hasGroupListReply()).isTrue();
+        assertThatThrownBy(() -> ask(application, node, VOTE))
+                .isInstanceOf(RefusedException.class)
+                .hasMessageContaining("CN=application is for the hosts [shop]");
+        assertThatThrownBy(() -> ask(node, application, PROBE)).hasMessageContaining("is for the hosts [shop]");
+    }
+
+    @Test
+    void an_application_cannot_send_a_large_request() {
+        RaftNettyServerRequestProto large = RaftNettyServerRequestProto.newBuilder()
+                .setGroupListRequest(GroupListRequestProto.newBuilder()
+                        .setRpcRequest(RaftRpcRequestProto.newBuilder()
+                                .setRequestorId(ByteString.copyFrom(new byte[1 << 16]))))
+                .build();
+
+        assertThatThrownBy(() -> ask(tls(ours, "application", true), tls(ours, "node", true), large))
+                .isInstanceOf(IOException.class)
+                .isNotInstanceOf(RefusedException.class);
+    }
+}
