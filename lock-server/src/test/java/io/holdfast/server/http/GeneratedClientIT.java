@@ -36,7 +36,7 @@ class GeneratedClientIT {
 
     @Test
     void a_generated_python_client_works() throws Exception {
-        assumeTrue(HttpManualTest.isInstalled("python3"), "needs the program python3");
+        assumeTrue(HttpManualIT.isInstalled("python3"), "needs the program python3");
         Result libraries = run("python3", "-c", "import dateutil, pydantic, typing_extensions, urllib3");
         assumeTrue(libraries.exitCode() == 0, "needs the Python libraries of generated clients: " + libraries.output());
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Compares the keyspace with {@code redis-server}: random sequences of commands must get the same replies. The system
  * properties {@code redis.sequences} and {@code redis.seed} choose how many sequences run and which one is the first.
  */
-class RedisComparisonTest {
+class RedisComparisonIT {
     private static final int COMMANDS = 20;
 
     /** Remaining lifetimes differ by the time that the commands took. */
@@ -158,7 +158,7 @@ class RedisComparisonTest {
     @Test
     void lines_of_lua_get_the_same_results() throws Exception {
         List<String> lines;
-        try (InputStream file = RedisComparisonTest.class.getResourceAsStream("/lua-lines.txt")) {
+        try (InputStream file = RedisComparisonIT.class.getResourceAsStream("/lua-lines.txt")) {
             lines = new String(file.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .toList();

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The limits and permissions of the Redis port of a running node. */
-class RedisPortTest {
+class RedisPortIT {
     @TempDir
     Path folder;
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a real node answers after a restart, before and after it has a leader again (invariant I9). */
-class RestartedNodeTest {
+class RestartedNodeIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOKEN = "token-of-the-operator-0123456789";
     private static final String STALE_LIST = "/v1/locks?stale=true";

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replaces the files of a node, and looks which certificate it uses. */
-class NodeCertificatesTest {
+class NodeCertificatesIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @TempDir

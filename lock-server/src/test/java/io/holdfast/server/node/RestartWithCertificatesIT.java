@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A client certificate has exactly the permissions of its principal at real nodes that restart (invariant I9). */
-class RestartWithCertificatesTest {
+class RestartWithCertificatesIT {
     private static final String TOKEN = "token-of-the-operator-0123456789";
 
     @TempDir

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
  * No log entry stops a node (invariant I8): runs {@link ApplyFuzzer} with a small heap. The system properties {@code
  * holdfast.seed} and {@code holdfast.entries} choose other runs.
  */
-class ApplyFuzzTest {
+class ApplyFuzzIT {
     @TempDir
     Path folder;
 

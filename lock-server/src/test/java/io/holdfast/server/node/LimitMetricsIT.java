@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each port of a real node counts the clients that reach its limits. */
-class LimitMetricsTest {
+class LimitMetricsIT {
     private static final int MAX_CONNECTIONS = 2;
     private static final int MAX_RAFT_CONNECTIONS = 256;
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the health status that a load balancer gets from a node. */
-class NodeHealthTest {
+class NodeHealthIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final Pattern METRIC = Pattern.compile("\\b(?:holdfast|disk|jvm|process)_[a-z_]+");
 

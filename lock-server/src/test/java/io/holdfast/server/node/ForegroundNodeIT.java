@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How a process with a node in it ends. */
-class ForegroundNodeTest {
+class ForegroundNodeIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the shell examples of {@code docs/http.md} in their order. */
-class HttpManualTest {
+class HttpManualIT {
     private static final Path PAGE = Path.of("../docs/http.md");
     private static final Pattern EXAMPLE = Pattern.compile("^```sh\n(.*?)^```$", Pattern.DOTALL | Pattern.MULTILINE);
 
@@ -23,7 +23,7 @@ class HttpManualTest {
 
     @Test
     void the_examples_work() throws Exception {
-        assumeTrue(Stream.of("bash", "curl").allMatch(HttpManualTest::isInstalled), "needs the programs bash and curl");
+        assumeTrue(Stream.of("bash", "curl").allMatch(HttpManualIT::isInstalled), "needs the programs bash and curl");
         String examples = EXAMPLE.matcher(Files.readString(PAGE))
                 .results()
                 .map(it -> it.group(1))
