@@ -32,15 +32,15 @@ public final class Election {
      * Waits for a limited time until this process is the leader.
      *
      * @param value what the leader publishes, up to 4,096 bytes of UTF-8
-     * @param patience how long to wait; zero does not wait
+     * @param maxWait how long to wait; zero does not wait
      * @return the leadership; empty if there is another leader
      * @throws HoldfastException as {@link Locks#hold(LockRequest)}
      * @throws InterruptedException if the thread is interrupted; the place in the queue is given up
      */
     @CheckReturnValue
-    public Optional<HeldLock> tryCampaign(String value, Duration patience) throws InterruptedException {
+    public Optional<HeldLock> tryCampaign(String value, Duration maxWait) throws InterruptedException {
         return Optional.ofNullable(
-                client.locks().tryHold(request(value, patience), RenewalTerms.PLAIN, KeepAlive.NO_LISTENER, true));
+                client.locks().tryHold(request(value, maxWait), RenewalTerms.PLAIN, KeepAlive.NO_LISTENER, true));
     }
 
     /**
@@ -71,7 +71,7 @@ public final class Election {
         return client.watches().observe(name, listener);
     }
 
-    private LockRequest request(String value, Duration patience) {
-        return LockRequest.of(name).withValue(value).withPatience(patience);
+    private LockRequest request(String value, Duration maxWait) {
+        return LockRequest.of(name).withValue(value).withMaxWait(maxWait);
     }
 }

@@ -94,14 +94,14 @@ public final class HoldfastClient implements AutoCloseable {
      * Takes a lock, and renews it until it is closed.
      *
      * @param name the lock
-     * @param patience how long to wait for it; zero does not wait, {@link LockRequest#FOREVER} has no limit
+     * @param maxWait how long to wait for it; zero does not wait, {@link LockRequest#FOREVER} has no limit
      * @return the lock, to be closed; null if another client holds it for longer than that. A try-with-resources statement accepts null
      * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted; the place in the queue is given up
      */
     @CheckReturnValue
-    public @Nullable HeldLock tryLock(String name, Duration patience) throws InterruptedException {
-        return tryLock(LockRequest.of(name).withPatience(patience));
+    public @Nullable HeldLock tryLock(String name, Duration maxWait) throws InterruptedException {
+        return tryLock(LockRequest.of(name).withMaxWait(maxWait));
     }
 
     /**
@@ -188,15 +188,7 @@ public final class HoldfastClient implements AutoCloseable {
     /** Acquires a lock, with a result that can be undone. */
     LockAcquirer.Result send(LockRequest request, Duration search, Consumer<Holder> waiting)
             throws InterruptedException {
-        LockSetRequest one = new LockSetRequest(
-                List.of(new LockSetRequest.Want(request.name(), request.terms())),
-                request.owner(),
-                request.ttl(),
-                request.patience(),
-                request.label(),
-                request.requestId(),
-                request.allowsDeadlock());
-        return acquirer.acquire(one, false, atMostTimeout(search), waiting);
+        return acquirer.acquire(request, atMostTimeout(search), waiting);
     }
 
     static Acquisition acquisition(LockAcquirer.Result result) {
@@ -241,7 +233,7 @@ public final class HoldfastClient implements AutoCloseable {
     /** Acquires several locks, with a result that can be undone. */
     LockAcquirer.Result sendAll(LockSetRequest request, Duration search, Consumer<Holder> waiting)
             throws InterruptedException {
-        return acquirer.acquire(request, true, atMostTimeout(search), waiting);
+        return acquirer.acquireAll(request, atMostTimeout(search), waiting);
     }
 
     static LockSetAcquisition setAcquisition(LockAcquirer.Result result) {

@@ -31,7 +31,7 @@ public final class HoldfastLock implements Lock {
 
     /** Acquires the lock for the current thread, or throws {@link HoldfastException.NotAcquired}. */
     interface Acquire {
-        HeldLock acquire(Duration patience) throws InterruptedException;
+        HeldLock acquire(Duration maxWait) throws InterruptedException;
     }
 
     /** The locks that the threads of a client hold. Thread safe. */
@@ -240,11 +240,11 @@ public final class HoldfastLock implements Lock {
         return mine().lock.grants();
     }
 
-    private boolean enter(Duration patience) throws InterruptedException {
+    private boolean enter(Duration maxWait) throws InterruptedException {
         long start = clock.nanoTime();
-        boolean isForever = patience.compareTo(LockRequest.FOREVER) >= 0;
+        boolean isForever = maxWait.compareTo(LockRequest.FOREVER) >= 0;
         while (true) {
-            Duration left = isForever ? patience : patience.minusNanos(clock.nanoTime() - start);
+            Duration left = isForever ? maxWait : maxWait.minusNanos(clock.nanoTime() - start);
             try {
                 if (!enterAgain()) {
                     Hold hold = new Hold(acquire.acquire(left.isNegative() ? Duration.ZERO : left), names, isShared);

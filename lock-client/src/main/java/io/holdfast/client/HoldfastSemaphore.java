@@ -49,18 +49,18 @@ public final class HoldfastSemaphore {
      * Waits for several permits for a limited time.
      *
      * @param permits how many, 1 to the capacity
-     * @param patience how long to wait; zero does not wait
+     * @param maxWait how long to wait; zero does not wait
      * @return the permits, to be closed together; empty if they were not available in time
      * @throws HoldfastException as {@link Locks#hold(LockRequest)}
      * @throws InterruptedException if the thread is interrupted; the place in the queue is given up
      */
     @CheckReturnValue
-    public Optional<HeldLock> tryAcquire(int permits, Duration patience) throws InterruptedException {
+    public Optional<HeldLock> tryAcquire(int permits, Duration maxWait) throws InterruptedException {
         return Optional.ofNullable(
-                locks.tryHold(request(permits, patience), RenewalTerms.PLAIN, KeepAlive.NO_LISTENER, true));
+                locks.tryHold(request(permits, maxWait), RenewalTerms.PLAIN, KeepAlive.NO_LISTENER, true));
     }
 
-    private LockRequest request(int permits, Duration patience) {
-        return LockRequest.of(name).withPermits(permits, capacity).withPatience(patience);
+    private LockRequest request(int permits, Duration maxWait) {
+        return LockRequest.of(name).withPermits(permits, capacity).withMaxWait(maxWait);
     }
 }

@@ -1,5 +1,6 @@
 package io.holdfast.client;
 
+import com.google.errorprone.annotations.InlineMe;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -9,7 +10,7 @@ import java.util.Optional;
  * @param name the lock, 1 to 512 bytes of UTF-8 without control characters
  * @param owner who will hold the lock
  * @param ttl how long the lease of a one-shot owner lasts without a renewal, 100 ms to 24 h; a session has its own
- * @param patience how long to wait in the queue; zero does not wait, {@link #FOREVER} has no limit
+ * @param maxWait how long to wait in the queue; zero does not wait, {@link #FOREVER} has no limit
  * @param label describes the holder for people, up to 256 bytes; if empty, people see user, host, process id and name of this program
  * @param requestId an id with which another process can repeat the request and get the same grant; empty for a new request
  * @param terms mode, value and lock delay
@@ -19,7 +20,7 @@ public record LockRequest(
         String name,
         Owner owner,
         Duration ttl,
-        Duration patience,
+        Duration maxWait,
         String label,
         Optional<String> requestId,
         Terms terms,
@@ -43,7 +44,7 @@ public record LockRequest(
      * @param other who will hold the lock
      */
     public LockRequest withOwner(Owner other) {
-        return new LockRequest(name, other, ttl, patience, label, requestId, terms, allowsDeadlock);
+        return new LockRequest(name, other, ttl, maxWait, label, requestId, terms, allowsDeadlock);
     }
 
     /**
@@ -52,7 +53,7 @@ public record LockRequest(
      * @param other 100 ms to 24 h
      */
     public LockRequest withTtl(Duration other) {
-        return new LockRequest(name, owner, other, patience, label, requestId, terms, allowsDeadlock);
+        return new LockRequest(name, owner, other, maxWait, label, requestId, terms, allowsDeadlock);
     }
 
     /**
@@ -60,7 +61,7 @@ public record LockRequest(
      *
      * @param other how long; zero does not wait, {@link #FOREVER} has no limit
      */
-    public LockRequest withPatience(Duration other) {
+    public LockRequest withMaxWait(Duration other) {
         return new LockRequest(name, owner, ttl, other, label, requestId, terms, allowsDeadlock);
     }
 
@@ -70,7 +71,7 @@ public record LockRequest(
      * @param other describes the holder for people
      */
     public LockRequest withLabel(String other) {
-        return new LockRequest(name, owner, ttl, patience, other, requestId, terms, allowsDeadlock);
+        return new LockRequest(name, owner, ttl, maxWait, other, requestId, terms, allowsDeadlock);
     }
 
     /**
@@ -79,7 +80,7 @@ public record LockRequest(
      * @param id 32 hexadecimal digits
      */
     public LockRequest withRequestId(String id) {
-        return new LockRequest(name, owner, ttl, patience, label, Optional.of(id), terms, allowsDeadlock);
+        return new LockRequest(name, owner, ttl, maxWait, label, Optional.of(id), terms, allowsDeadlock);
     }
 
     /**
@@ -88,7 +89,7 @@ public record LockRequest(
      * @param other mode, value and lock delay
      */
     public LockRequest withTerms(Terms other) {
-        return new LockRequest(name, owner, ttl, patience, label, requestId, other, allowsDeadlock);
+        return new LockRequest(name, owner, ttl, maxWait, label, requestId, other, allowsDeadlock);
     }
 
     /** {@return a copy for a shared lock, which any number of clients can hold} */
@@ -126,6 +127,29 @@ public record LockRequest(
 
     /** {@return a copy with which a session waits even if it would wait for itself} */
     public LockRequest allowingDeadlock() {
-        return new LockRequest(name, owner, ttl, patience, label, requestId, terms, true);
+        return new LockRequest(name, owner, ttl, maxWait, label, requestId, terms, true);
+    }
+
+    /**
+     * {@return the same as {@link #maxWait}}
+     *
+     * @deprecated use {@link #maxWait}
+     */
+    @Deprecated
+    @InlineMe(replacement = "this.maxWait()")
+    public Duration patience() {
+        return maxWait();
+    }
+
+    /**
+     * {@return the same as {@link #withMaxWait}}
+     *
+     * @param other how long to wait
+     * @deprecated use {@link #withMaxWait}
+     */
+    @Deprecated
+    @InlineMe(replacement = "this.withMaxWait(other)")
+    public LockRequest withPatience(Duration other) {
+        return withMaxWait(other);
     }
 }

@@ -1,5 +1,6 @@
 package io.holdfast.client;
 
+import com.google.errorprone.annotations.InlineMe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -12,7 +13,7 @@ import java.util.Optional;
  * @param wants the locks, 2 to 128, each once, in any order
  * @param owner who will hold the locks
  * @param ttl how long the lease of a one-shot owner lasts without a renewal, 100 ms to 24 h; a session has its own
- * @param patience how long to wait in the queues; zero does not wait, {@link LockRequest#FOREVER} has no limit
+ * @param maxWait how long to wait in the queues; zero does not wait, {@link LockRequest#FOREVER} has no limit
  * @param label describes the holder for people, up to 256 bytes; if empty, people see user, host, process id and name of this program
  * @param requestId as in {@link LockRequest}
  * @param allowsDeadlock as in {@link LockRequest}
@@ -21,7 +22,7 @@ public record LockSetRequest(
         List<Want> wants,
         Owner owner,
         Duration ttl,
-        Duration patience,
+        Duration maxWait,
         String label,
         Optional<String> requestId,
         boolean allowsDeadlock) {
@@ -63,7 +64,7 @@ public record LockSetRequest(
     public LockSetRequest and(String name, Terms terms) {
         List<Want> more = new ArrayList<>(wants);
         more.add(new Want(name, terms));
-        return new LockSetRequest(more, owner, ttl, patience, label, requestId, allowsDeadlock);
+        return new LockSetRequest(more, owner, ttl, maxWait, label, requestId, allowsDeadlock);
     }
 
     /**
@@ -72,7 +73,7 @@ public record LockSetRequest(
      * @param other who will hold the locks
      */
     public LockSetRequest withOwner(Owner other) {
-        return new LockSetRequest(wants, other, ttl, patience, label, requestId, allowsDeadlock);
+        return new LockSetRequest(wants, other, ttl, maxWait, label, requestId, allowsDeadlock);
     }
 
     /**
@@ -81,7 +82,7 @@ public record LockSetRequest(
      * @param other 100 ms to 24 h
      */
     public LockSetRequest withTtl(Duration other) {
-        return new LockSetRequest(wants, owner, other, patience, label, requestId, allowsDeadlock);
+        return new LockSetRequest(wants, owner, other, maxWait, label, requestId, allowsDeadlock);
     }
 
     /**
@@ -89,7 +90,7 @@ public record LockSetRequest(
      *
      * @param other how long; zero does not wait, {@link LockRequest#FOREVER} has no limit
      */
-    public LockSetRequest withPatience(Duration other) {
+    public LockSetRequest withMaxWait(Duration other) {
         return new LockSetRequest(wants, owner, ttl, other, label, requestId, allowsDeadlock);
     }
 
@@ -99,7 +100,7 @@ public record LockSetRequest(
      * @param other describes the holder for people
      */
     public LockSetRequest withLabel(String other) {
-        return new LockSetRequest(wants, owner, ttl, patience, other, requestId, allowsDeadlock);
+        return new LockSetRequest(wants, owner, ttl, maxWait, other, requestId, allowsDeadlock);
     }
 
     /**
@@ -108,11 +109,34 @@ public record LockSetRequest(
      * @param id 32 hexadecimal digits
      */
     public LockSetRequest withRequestId(String id) {
-        return new LockSetRequest(wants, owner, ttl, patience, label, Optional.of(id), allowsDeadlock);
+        return new LockSetRequest(wants, owner, ttl, maxWait, label, Optional.of(id), allowsDeadlock);
     }
 
     /** {@return a copy with which a session waits even if it would wait for itself} */
     public LockSetRequest allowingDeadlock() {
-        return new LockSetRequest(wants, owner, ttl, patience, label, requestId, true);
+        return new LockSetRequest(wants, owner, ttl, maxWait, label, requestId, true);
+    }
+
+    /**
+     * {@return the same as {@link #maxWait}}
+     *
+     * @deprecated use {@link #maxWait}
+     */
+    @Deprecated
+    @InlineMe(replacement = "this.maxWait()")
+    public Duration patience() {
+        return maxWait();
+    }
+
+    /**
+     * {@return the same as {@link #withMaxWait}}
+     *
+     * @param other how long to wait
+     * @deprecated use {@link #withMaxWait}
+     */
+    @Deprecated
+    @InlineMe(replacement = "this.withMaxWait(other)")
+    public LockSetRequest withPatience(Duration other) {
+        return withMaxWait(other);
     }
 }

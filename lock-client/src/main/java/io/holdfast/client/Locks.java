@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Locks {
     /** How long to search for a leader if the caller does not wait. An election takes less. */
-    private static final Duration SEARCH_WITHOUT_PATIENCE = Duration.ofSeconds(3);
+    private static final Duration SEARCH_WITHOUT_WAIT = Duration.ofSeconds(3);
 
     /** A busy node can need this time for a response. */
     private static final Duration MIN_SEARCH = Duration.ofSeconds(1);
@@ -46,7 +46,7 @@ public final class Locks {
     /**
      * Returns a lock with other settings as a {@link java.util.concurrent.locks.Lock}.
      *
-     * @param template name, TTL, label and terms; its owner and patience are not used. With a shared mode, the result is a read lock
+     * @param template name, TTL, label and terms; its owner and {@code maxWait} are not used. With a shared mode, the result is a read lock
      * @param terms until when to renew the lock; its holder is the thread that locks it
      * @param listener is told about renewals and the loss of the lock
      * @return the lock
@@ -61,19 +61,19 @@ public final class Locks {
                 clock,
                 List.of(template.name()),
                 template.terms().mode() instanceof Mode.Shared,
-                patience -> hold(
-                        template.withOwner(Owner.random()).withPatience(patience),
+                maxWait -> hold(
+                        template.withOwner(Owner.random()).withMaxWait(maxWait),
                         terms.withHolder(Thread.currentThread()),
                         listener,
-                        search(patience)));
+                        search(maxWait)));
     }
 
-    /** How long to search for a leader on behalf of a caller with this patience. */
-    private static Duration search(Duration patience) {
-        if (patience.isZero()) {
-            return SEARCH_WITHOUT_PATIENCE;
+    /** How long to search for a leader on behalf of a caller that waits this long for a lock. */
+    private static Duration search(Duration maxWait) {
+        if (maxWait.isZero()) {
+            return SEARCH_WITHOUT_WAIT;
         }
-        return patience.compareTo(MIN_SEARCH) < 0 ? MIN_SEARCH : patience;
+        return maxWait.compareTo(MIN_SEARCH) < 0 ? MIN_SEARCH : maxWait;
     }
 
     /**
@@ -120,11 +120,11 @@ public final class Locks {
                 clock,
                 sorted,
                 false,
-                patience -> holdAll(
-                        LockSetRequest.of(sorted.toArray(String[]::new)).withPatience(patience),
+                maxWait -> holdAll(
+                        LockSetRequest.of(sorted.toArray(String[]::new)).withMaxWait(maxWait),
                         RenewalTerms.PLAIN.withHolder(Thread.currentThread()),
                         KeepAlive.NO_LISTENER,
-                        search(patience)));
+                        search(maxWait)));
     }
 
     /**
@@ -213,10 +213,10 @@ public final class Locks {
             throws InterruptedException {
         requireOneShot(request.owner());
         long start = clock.nanoTime();
-        Duration left = request.patience();
+        Duration left = request.maxWait();
         boolean isForever = left.compareTo(LockRequest.FOREVER) >= 0;
         do {
-            Acquisition result = client.acquire(request.withPatience(left), search(left), holder -> {});
+            Acquisition result = client.acquire(request.withMaxWait(left), search(left), holder -> {});
             if (result instanceof Acquisition.Granted granted) {
                 return renewed(List.of(granted.grant()), terms, listener, throwsIfLost);
             }
@@ -227,7 +227,7 @@ public final class Locks {
                 }
                 case EXPIRED -> {
                     // This process was frozen, and its place in the queue has expired. It waits again.
-                    left = isForever ? left : request.patience().minusNanos(clock.nanoTime() - start);
+                    left = isForever ? left : request.maxWait().minusNanos(clock.nanoTime() - start);
                 }
                 default -> throw new HoldfastException.NotAcquired(request.name(), no);
             }

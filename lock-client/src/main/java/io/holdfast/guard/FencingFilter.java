@@ -41,7 +41,7 @@ public final class FencingFilter extends Filter {
     private final WritesPerGrant writes;
     private final NewestTokens newest = new NewestTokens(MOST_RESOURCES);
 
-    // Each guards the passage of requests to the resources that fall on it.
+    // Striped locks, chosen by resource.
     private final List<ReentrantLock> stripes =
             Stream.generate(ReentrantLock::new).limit(STRIPES).toList();
 

@@ -82,7 +82,7 @@ class DiagnosisTest {
 
         HoldfastException.NotAcquired no = catchThrowableOfType(
                 HoldfastException.NotAcquired.class,
-                () -> client.locks().hold(LockRequest.of("a").withPatience(Duration.ofMillis(10))));
+                () -> client.locks().hold(LockRequest.of("a").withMaxWait(Duration.ofMillis(10))));
 
         assertThat(no)
                 .hasMessage(

@@ -109,7 +109,7 @@ class HoldfastLockTest extends LockContract {
     void jetcd_291_a_future_that_is_cancelled_gives_up_its_place_in_the_queue() {
         lock().lock();
         CompletableFuture<Acquisition> waiting =
-                client.async().acquire(LockRequest.of(NAME).withPatience(LockRequest.FOREVER));
+                client.async().acquire(LockRequest.of(NAME).withMaxWait(LockRequest.FOREVER));
         awaitWaiters(1);
 
         waiting.cancel(true);
@@ -154,10 +154,7 @@ class HoldfastLockTest extends LockContract {
     void a_future_completes_when_the_lock_is_released() throws Exception {
         lock().lock();
         CompletableFuture<HeldLock> waiting = client.async()
-                .hold(
-                        LockRequest.of(NAME).withPatience(LockRequest.FOREVER),
-                        RenewalTerms.PLAIN,
-                        (grant, reason) -> {});
+                .hold(LockRequest.of(NAME).withMaxWait(LockRequest.FOREVER), RenewalTerms.PLAIN, (grant, reason) -> {});
         awaitWaiters(1);
         lock().unlock();
 

@@ -129,7 +129,7 @@ class HoldsTest {
                     .setWaiting(AcquireResponse.Waiting.getDefaultInstance())
                     .build();
         };
-        Acquisition end = client.acquire(TRY.withPatience(Duration.ofSeconds(4)), holder -> {
+        Acquisition end = client.acquire(TRY.withMaxWait(Duration.ofSeconds(4)), holder -> {
             throw new AssertionError("told of " + holder);
         });
 

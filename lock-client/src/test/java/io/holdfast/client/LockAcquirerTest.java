@@ -19,7 +19,7 @@ class LockAcquirerTest {
     private static final int INVALID_ARGUMENT = Status.Code.INVALID_ARGUMENT.value();
     private static final LockRequest TRY =
             LockRequest.of("orders/42").withOwner(new Owner.OneShot("me")).withTtl(Duration.ofSeconds(9));
-    private static final LockRequest WAIT = TRY.withPatience(Duration.ofSeconds(30));
+    private static final LockRequest WAIT = TRY.withMaxWait(Duration.ofSeconds(30));
 
     private final FakeClock clock = new FakeClock();
     private final FakeCluster cluster = new FakeCluster(UUID.randomUUID().toString());

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class LockSetTest {
     private static final LockSetRequest TRY =
             LockSetRequest.of("a", "b").withOwner(new Owner.OneShot("me")).withTtl(Duration.ofSeconds(9));
-    private static final LockSetRequest WAIT = TRY.withPatience(Duration.ofSeconds(30));
+    private static final LockSetRequest WAIT = TRY.withMaxWait(Duration.ofSeconds(30));
 
     private final FakeClock clock = new FakeClock();
     private final FakeCluster cluster = new FakeCluster(UUID.randomUUID().toString());

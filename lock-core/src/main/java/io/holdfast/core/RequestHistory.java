@@ -203,7 +203,7 @@ final class RequestHistory {
                         ? Optional.of(new Outcome.NoSuchSession())
                         : session.answers.size() < max
                                 ? Optional.empty()
-                                : Optional.of(new Outcome.LimitReached("unseen answers of one session", max));
+                                : Optional.of(new Outcome.LimitReached("unacknowledged responses per session", max));
         };
     }
 }

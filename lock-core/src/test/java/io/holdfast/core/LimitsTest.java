@@ -78,7 +78,7 @@ class LimitsTest {
         var held = client.tries("k");
         client.release("nothing");
         client.release("nothing");
-        var refused = new Outcome.LimitReached("unseen answers of one session", 2);
+        var refused = new Outcome.LimitReached("unacknowledged responses per session", 2);
         assertThat(client.release("k")).isEqualTo(refused);
         assertThat(client.tries("other").answer).isEqualTo(refused);
         assertThat(held.again()).isInstanceOf(Outcome.Granted.class); // a retry is not a new request

@@ -122,7 +122,7 @@ final class NaiveRequestHistory {
         int most = limits.openRequestsPerSession();
         return open < most
                 ? Optional.empty()
-                : Optional.of(new Outcome.LimitReached("unseen answers of one session", most));
+                : Optional.of(new Outcome.LimitReached("unacknowledged responses per session", most));
     }
 
     /** The number of requests remembered by id. */

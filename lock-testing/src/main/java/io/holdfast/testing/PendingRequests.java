@@ -10,7 +10,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * Counts requests of application threads that have not arrived at the cluster yet. Virtual time must not pass until then; otherwise a waiting client could lose its place only because the test runs fast. Thread safe.
  */
 final class PendingRequests {
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     // Guards the number of pending requests of each thread.
     private final ReentrantLock lock = new ReentrantLock();
@@ -52,7 +52,7 @@ final class PendingRequests {
     void await() {
         lock.lock();
         try {
-            long left = PATIENCE_NANOS;
+            long left = TIMEOUT_NANOS;
             while (pending.keySet().stream().anyMatch(Thread::isAlive)) {
                 if (left <= 0) {
                     throw new IllegalStateException(

@@ -127,7 +127,7 @@ class ClientCasesTest {
     void redisson_2714_nothing_is_renewed_for_a_try_that_was_interrupted() throws Exception {
         HeldLock held = hold(other);
         CompletableFuture<?> waiting =
-                worker.async().acquire(LockRequest.of(NAME).withPatience(LockRequest.FOREVER));
+                worker.async().acquire(LockRequest.of(NAME).withMaxWait(LockRequest.FOREVER));
         while (other.get(NAME, false).orElseThrow().waiterCount() == 0) {
             Thread.onSpinWait();
         }

@@ -623,7 +623,7 @@ final class ClientHistory {
         };
         return note(
                 "  of " + request.name() + (owner instanceof Owner.Session ? " in a session" : ""),
-                request.withOwner(owner).withTtl(ttl()).withPatience(patience()),
+                request.withOwner(owner).withTtl(ttl()).withMaxWait(patience()),
                 "");
     }
 
@@ -631,7 +631,7 @@ final class ClientHistory {
         return LockSetRequest.of(note("  of", twoLocks()).toArray(String[]::new))
                 .withOwner(owner)
                 .withTtl(ttl())
-                .withPatience(patience());
+                .withMaxWait(patience());
     }
 
     private List<String> twoLocks() {

@@ -84,7 +84,7 @@ class GhostIT {
     private void cutOff(HoldfastClient client, HoldfastClient keeper, SplittableRandom random, Cut cut) {
         LockRequest request = LockRequest.of("ghost/" + random.nextInt(8))
                 .withTtl(TTL)
-                .withPatience(Duration.ofMillis(random.nextInt(12)));
+                .withMaxWait(Duration.ofMillis(random.nextInt(12)));
         AtomicReference<RuntimeException> failure = new AtomicReference<>();
         Thread thread = Thread.ofPlatform().start(() -> {
             try {

@@ -86,7 +86,7 @@ final class Schedule {
     private void acquire(HoldfastClient client) {
         LockRequest request = LockRequest.of("schedule/" + seed)
                 .withTtl(Duration.ofMillis(500 + random.nextInt(5_000)))
-                .withPatience(Duration.ofMillis(random.nextInt(6_000)));
+                .withMaxWait(Duration.ofMillis(random.nextInt(6_000)));
         try {
             HeldLock lock = client.locks().hold(request);
             held(client).add(lock);

@@ -26,7 +26,7 @@ final class Etcd implements LockSystem, LockSystem.Leases, LockSystem.Reads, Loc
     private static final int PORT_STEP = 100;
     private static final int CONNECTIONS = 4;
     private static final int CALLER_TTL_SECONDS = 30;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final Servers servers;
     private final List<Client> connections = new ArrayList<>();
@@ -60,7 +60,7 @@ final class Etcd implements LockSystem, LockSystem.Leases, LockSystem.Reads, Loc
             }
         }
         try (Client client = Client.builder().endpoints(endpoint(1)).build()) {
-            Awaitility.await("etcd serves").atMost(PATIENCE).ignoreExceptions().until(() -> {
+            Awaitility.await("etcd serves").atMost(TIMEOUT).ignoreExceptions().until(() -> {
                 for (int node = 1; node <= NODES; node++) {
                     if (status(client, node).getLeader() == 0) {
                         return false;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class Hazelcast implements LockSystem {
     private static final int NODES = 3;
     private static final int FIRST_PORT = 12_701;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String READY = "CP subsystem is ready";
 
     private final Path folder;
@@ -45,7 +45,7 @@ final class Hazelcast implements LockSystem {
         for (int node = 1; node <= NODES; node++) {
             servers.start("n" + node, Servers.javaCommand("-Xmx1g", Member.class.getName(), Integer.toString(node)));
         }
-        Awaitility.await(READY).atMost(PATIENCE).until(() -> {
+        Awaitility.await(READY).atMost(TIMEOUT).until(() -> {
             for (int node = 1; node <= NODES; node++) {
                 if (!Files.readString(folder.resolve("n" + node).resolve("server.log"))
                         .contains(READY)) {
@@ -91,7 +91,7 @@ final class Hazelcast implements LockSystem {
             HazelcastInstance member = com.hazelcast.core.Hazelcast.newHazelcastInstance(config);
             if (member.getCPSubsystem()
                     .getCPSubsystemManagementService()
-                    .awaitUntilDiscoveryCompleted(PATIENCE.toSeconds(), java.util.concurrent.TimeUnit.SECONDS)) {
+                    .awaitUntilDiscoveryCompleted(TIMEOUT.toSeconds(), java.util.concurrent.TimeUnit.SECONDS)) {
                 System.out.println(READY);
             }
         }

@@ -51,7 +51,7 @@ final class Holdfast
     }
 
     private static final int CALLERS_PER_APPLICATION = 2_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final Path folder;
     private final Path launcher;
@@ -110,7 +110,7 @@ final class Holdfast
     /** {@return the address of a port of the leader} */
     InetSocketAddress leader(Port port) {
         String endpoint = Awaitility.await("there is a leader")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(this::leaderEndpoint, Optional::isPresent)
                 .orElseThrow();
         int colon = endpoint.lastIndexOf(':');
@@ -152,7 +152,7 @@ final class Holdfast
     record Caller(HoldfastClient client) implements BenchCaller {
         @Override
         public Object acquire(String name) throws InterruptedException {
-            return grant(client, LockRequest.of(name).withPatience(LockRequest.FOREVER));
+            return grant(client, LockRequest.of(name).withMaxWait(LockRequest.FOREVER));
         }
 
         @Override

@@ -18,7 +18,7 @@ final class HoldfastWithTls implements LockSystem {
     private static final List<String> NODES = List.of("n1", "n2", "n3");
     private static final int PORT = 17_500;
     private static final int RAFT_PORT = 17_510;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Path folder;
     private final Path launcher;
@@ -63,7 +63,7 @@ final class HoldfastWithTls implements LockSystem {
                 .build();
         client = connected;
         Awaitility.await("all nodes serve")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(() -> connected.clusterStatus().nodes().stream()
                         .allMatch(node -> node.health().isServing()));
     }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 abstract class RedisLocks implements LockSystem, LockSystem.Leases, LockSystem.Reads {
     private static final int CONNECTIONS = 4;
     private static final int CALLER_TTL_MILLIS = 30_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final String DELETE =
             "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) else return 0 end";
     private static final String RENEW =
@@ -37,7 +37,7 @@ abstract class RedisLocks implements LockSystem, LockSystem.Leases, LockSystem.R
     final void connect(String address) throws InterruptedException, ExecutionException {
         RedisClient connecting = RedisClient.create("redis://" + address);
         client = connecting;
-        Awaitility.await("Redis serves").atMost(PATIENCE).ignoreExceptions().until(() -> {
+        Awaitility.await("Redis serves").atMost(TIMEOUT).ignoreExceptions().until(() -> {
             connections.add(connecting.connect().async());
             return true;
         });

@@ -27,7 +27,7 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
     private static final int CALLER_TTL_MILLIS = 30_000;
     private static final int CONNECT_MILLIS = 15_000;
     private static final int RETRY_MILLIS = 20;
-    private static final Duration PATIENCE = Duration.ofSeconds(40);
+    private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
     private final Servers servers;
     private final List<CuratorFramework> connections = new ArrayList<>();
@@ -106,7 +106,7 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
             }
         }
         Awaitility.await("ZooKeeper serves")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(() -> IntStream.rangeClosed(1, NODES)
                                 .allMatch(node -> !mode(node).isEmpty())
                         && leader() > 0);

@@ -104,7 +104,7 @@ final class WorkerProcess implements AutoCloseable {
     public static void main(String[] arguments) throws IOException, InterruptedException {
         LockRequest request = LockRequest.of("tickets/7")
                 .withTtl(Duration.ofMillis(Long.parseLong(arguments[1])))
-                .withPatience(Duration.ofMinutes(5))
+                .withMaxWait(Duration.ofMinutes(5))
                 .withLabel(arguments[2]);
         boolean isGuarded = Boolean.parseBoolean(arguments[3]);
         try (HoldfastClient client = HoldfastClient.connect(arguments[0].split(",", -1));

@@ -65,7 +65,7 @@ public final class AcquireCommand extends TokenCommand {
                 name,
                 options.owner(),
                 options.lease().ttl(),
-                options.patience(),
+                options.maxWait(),
                 options.lease().label(),
                 options.request(),
                 terms.terms(),

@@ -92,7 +92,7 @@ public final class ElectCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         LockRequest request =
-                LockedRun.request(name, owner, lease).withPatience(wait).withValue(value);
+                LockedRun.request(name, owner, lease).withMaxWait(wait).withValue(value);
         if (!command.isEmpty()) {
             return new LockedRun(request, command, Supervisor.OnLost.KILL, Supervisor.usualGrace(lease.ttl()))
                     .run(cluster, ExitCode.NO.code(), false);

@@ -58,7 +58,7 @@ public final class LockAllCommand extends TokenCommand {
                 names.stream().map(name -> new Want(name, terms)).toList(),
                 options.owner(),
                 options.lease().ttl(),
-                options.patience(),
+                options.maxWait(),
                 options.lease().label(),
                 options.request(),
                 options.allowsDeadlock());

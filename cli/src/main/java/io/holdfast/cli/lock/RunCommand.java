@@ -117,7 +117,7 @@ public final class RunCommand implements Callable<Integer> {
                             + Durations.text(longest));
         }
         LockRequest request =
-                LockedRun.request(name, owner, lease).withPatience(wait).withTerms(terms.terms());
+                LockedRun.request(name, owner, lease).withMaxWait(wait).withTerms(terms.terms());
         // With exit code 0, another machine may run the command. Cron sends a mail for any output, so there must be
         // none.
         boolean isSilent = isQuiet || (conflictExitCode == 0 && !Printer.isWatched());

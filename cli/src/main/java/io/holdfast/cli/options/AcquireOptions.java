@@ -53,7 +53,7 @@ public final class AcquireOptions {
     }
 
     /** {@return how long to wait in the queue} */
-    public Duration patience() {
+    public Duration maxWait() {
         return wait;
     }
 

@@ -40,7 +40,7 @@ public final class Executables {
         return Optional.of(new Problem(126, command + (isFolder ? ": is a folder" : ": not executable")));
     }
 
-    /** {@return the words that give the command after them its own session and process group; empty if this machine has no such program} */
+    /** {@return the command prefix that starts a new session and process group; empty if this machine has no such program} */
     public static Optional<List<String>> ownSession() {
         return find("setsid")
                 .map(setsid -> List.of(setsid.toString()))

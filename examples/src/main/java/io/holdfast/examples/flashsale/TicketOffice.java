@@ -43,7 +43,7 @@ public final class TicketOffice {
 
     /** Sells a ticket to a user, unless another user has it already. */
     void sell(int ticket, int user) throws SQLException, InterruptedException {
-        LockRequest request = LockRequest.of("tickets/" + ticket).withTtl(lease).withPatience(Duration.ofMinutes(1));
+        LockRequest request = LockRequest.of("tickets/" + ticket).withTtl(lease).withMaxWait(Duration.ofMinutes(1));
         try (HeldLock held = locks.hold(request)) {
             if (isFree(ticket, held.token())) {
                 checkOut();

@@ -26,7 +26,7 @@ import org.awaitility.Awaitility;
 /** Runs three real nodes, a PostgreSQL server, and the processes of an application. Used by one thread. */
 public final class Stage implements AutoCloseable {
     private static final int NODES = 3;
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final Duration LOOK = Duration.ofMillis(50);
 
     /** How long no lease expires after an election. */
@@ -152,7 +152,7 @@ public final class Stage implements AutoCloseable {
     /** Tells processes to finish their work, and waits for their end. */
     void finish(List<ProgramProcess> some) {
         for (ProgramProcess program : some) {
-            int code = program.finish(PATIENCE);
+            int code = program.finish(TIMEOUT);
             if (code != 0) {
                 throw new IllegalStateException("process " + program.pid() + " ended with exit code " + code);
             }
@@ -164,7 +164,7 @@ public final class Stage implements AutoCloseable {
         Awaitility.await(what)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(LOOK)
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(condition);
     }
 

@@ -45,7 +45,7 @@ public final class RenewalWorker {
     /** Charges for a month, unless it is charged already. */
     void renew(int subscription, String month) throws IOException, InterruptedException {
         LockRequest request =
-                LockRequest.of("subscriptions/" + subscription).withTtl(lease).withPatience(Duration.ofMinutes(1));
+                LockRequest.of("subscriptions/" + subscription).withTtl(lease).withMaxWait(Duration.ofMinutes(1));
         try (HeldLock held = locks.hold(request)) {
             String invoice = subscription + "/" + month;
             if (!gateway.isCharged(invoice, held.token())) {

@@ -141,7 +141,7 @@ class JavaClientExamplesTest {
     void a_lock_is_renewed_on_terms_of_the_application(HoldfastClient client) throws InterruptedException {
         // docs:begin terms
         HeldLock lock = client.tryLock(
-                LockRequest.of("render/17").withTtl(ofSeconds(30)).withPatience(LockRequest.FOREVER),
+                LockRequest.of("render/17").withTtl(ofSeconds(30)).withMaxWait(LockRequest.FOREVER),
                 RenewalTerms.PLAIN.withProgressWithin(ofMinutes(2)).interruptingHolder(),
                 (grant, reason) -> log.warn("Lost {}: {}", grant.name(), reason));
         // docs:end

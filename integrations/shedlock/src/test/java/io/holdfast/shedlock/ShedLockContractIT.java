@@ -25,7 +25,7 @@ class ShedLockContractIT extends AbstractExtensibleLockProviderIntegrationTest {
         LockRequest first = LockRequest.of("first lease").withTtl(Duration.ofMillis(100));
         var unused = holdfast.client().acquire(first); // on a busy machine it expires before the answer arrives
         Duration patience = Duration.ofSeconds(30);
-        LockRequest next = first.withOwner(Owner.random()).withTtl(patience).withPatience(patience);
+        LockRequest next = first.withOwner(Owner.random()).withTtl(patience).withMaxWait(patience);
         assertThat(holdfast.client().acquire(next)).isInstanceOf(Acquisition.Granted.class);
     }
 

@@ -41,7 +41,7 @@ public final class ClientCaller implements LockCaller {
     public Result acquire(Request request) {
         LockRequest plain = LockRequest.of(request.lock())
                 .withTtl(request.ttl())
-                .withPatience(request.maxWait())
+                .withMaxWait(request.maxWait())
                 .withValue(request.value());
         RecordedMode mode = request.mode();
         LockRequest wanted = switch (mode.kind()) {

@@ -69,7 +69,7 @@ final class HolderClient implements Consumer<StopSignal> {
                             client.locks()
                                     .hold(LockRequest.of(locks.getFirst())
                                             .withTtl(plan.ttl())
-                                            .withPatience(plan.ttl())));
+                                            .withMaxWait(plan.ttl())));
                 case 1 ->
                     hold(
                             "set",
@@ -78,7 +78,7 @@ final class HolderClient implements Consumer<StopSignal> {
                                     .holdAll(
                                             LockSetRequest.of(locks.get(0), locks.get(1))
                                                     .withTtl(plan.ttl())
-                                                    .withPatience(plan.ttl()),
+                                                    .withMaxWait(plan.ttl()),
                                             RenewalTerms.PLAIN,
                                             (grant, reason) -> {}));
                 default -> holdInSession(locks.getFirst(), stop);
@@ -108,7 +108,7 @@ final class HolderClient implements Consumer<StopSignal> {
         try (SessionKeepAlive alive = client.sessions().keepAlive(session, (id, reason) -> {})) {
             LockRequest request = LockRequest.of(lock)
                     .withOwner(new Owner.Session(session.id()))
-                    .withPatience(plan.ttl());
+                    .withMaxWait(plan.ttl());
             if (client.acquire(request) instanceof Acquisition.Granted granted) {
                 List<Grant> grants = List.of(granted.grant());
                 relyOn(

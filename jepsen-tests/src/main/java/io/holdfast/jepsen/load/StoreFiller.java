@@ -31,7 +31,7 @@ import java.util.function.IntSupplier;
 /** Fills a store until it refuses more, with requests that are within all other limits. */
 public final class StoreFiller {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration PAUSE = Duration.ofMillis(50);
     private static final long TTL_MILLIS = Duration.ofHours(1).toMillis();
 
@@ -123,7 +123,7 @@ public final class StoreFiller {
 
     /** Repeats a step until it has an answer. */
     private void repeat(int step, IntPredicate action) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!hasFailed) {
             try {
                 if (action.test(step)) {

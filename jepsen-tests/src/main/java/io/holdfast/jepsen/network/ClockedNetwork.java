@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Another network on whose hosts the clocks can be changed. Needs libfaketime (Debian package {@code faketime}). */
+/** Wraps a network to change its hosts' clocks. Needs libfaketime (Debian package {@code faketime}). */
 public final class ClockedNetwork implements Network {
     /** How long a process may use the old setting: reading the file costs it a system call. */
     public static final Duration LATENCY = Duration.ofSeconds(1);

@@ -169,7 +169,7 @@ final class ConsoleIT {
         for (int i = 1; i <= 3; i++) {
             LockRequest request =
                     request("reports/daily", "importer-" + (i + 3), "etl@batch-2", Duration.ofMinutes(10));
-            WAITING.add(client.async().acquire(request.withPatience(Duration.ofHours(1))));
+            WAITING.add(client.async().acquire(request.withMaxWait(Duration.ofHours(1))));
         }
         granted(request("services/billing", "billing-1", "billing@app-1", Duration.ofHours(1))
                 .withValue("10.0.3.49:8080"));

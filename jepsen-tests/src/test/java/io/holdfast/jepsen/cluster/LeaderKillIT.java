@@ -39,7 +39,7 @@ class LeaderKillIT {
         var client = new WireClient(() -> cluster.leader().wire());
         try (HoldfastClient library = Scenarios.library(cluster);
                 HoldingClient keeper = HoldingClient.of(library, name, TTL)) {
-            LockRequest request = LockRequest.of(name).withTtl(TTL).withPatience(Duration.ofSeconds(60));
+            LockRequest request = LockRequest.of(name).withTtl(TTL).withMaxWait(Duration.ofSeconds(60));
             CompletableFuture<Grant> waiter = Background.run(() -> granted(library, request));
             await().until(() -> client.look(name).orElseThrow().getWaiterCount() == 1);
 

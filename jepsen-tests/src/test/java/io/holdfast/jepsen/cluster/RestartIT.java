@@ -73,7 +73,7 @@ class RestartIT {
             long asked = System.nanoTime();
             assertThatExceptionOfType(HoldfastException.Unavailable.class)
                     .isThrownBy(() -> library.acquire(
-                            LockRequest.of(Names.fresh("nobody")).withPatience(LONG)));
+                            LockRequest.of(Names.fresh("nobody")).withMaxWait(LONG)));
             assertThat(Duration.ofNanos(System.nanoTime() - asked)).isLessThan(PATIENCE.plusSeconds(12));
         }
         followers.getFirst().start();

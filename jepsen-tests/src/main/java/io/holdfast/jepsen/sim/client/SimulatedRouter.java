@@ -22,7 +22,7 @@ import java.util.function.LongConsumer;
 /** Sends the requests of a client to the leader. The client library decides when a request is repeated. */
 public final class SimulatedRouter {
     private static final long MILLISECOND = 1_000_000;
-    private static final long PATIENCE_NANOS = 5_000 * MILLISECOND;
+    private static final long TIMEOUT_NANOS = 5_000 * MILLISECOND;
 
     /** For so long a lease time can be used for new requests. */
     private static final long FRESH_NANOS = 5_000 * MILLISECOND;
@@ -80,7 +80,7 @@ public final class SimulatedRouter {
      * @param blockNanos how long a node may delay its answer on purpose
      */
     <T> void send(ClientRequest<T> request, long blockNanos, Consumer<End<T>> then) {
-        repeat(request, new RetrySchedule(host, blockNanos, PATIENCE_NANOS), then);
+        repeat(request, new RetrySchedule(host, blockNanos, TIMEOUT_NANOS), then);
     }
 
     private <T> void repeat(ClientRequest<T> request, RetrySchedule schedule, Consumer<End<T>> then) {

@@ -34,15 +34,15 @@ public final class HoldCalls {
     /**
      * Announces a call that can return a grant. First cancels earlier requests that could arrive late and end it.
      *
-     * @param patience how long to search for a leader
+     * @param timeout how long to search for a leader
      * @return the call, which the caller closes
      */
-    public HoldRegistry.Obtaining obtaining(Owner owner, List<String> names, Duration patience)
+    public HoldRegistry.Obtaining obtaining(Owner owner, List<String> names, Duration timeout)
             throws InterruptedException {
         HoldRegistry.Obtaining call = registry.obtaining(owner, names);
         try {
             for (HoldRegistry.Giving earlier : call.unsettled()) {
-                cancel(owner, earlier, patience);
+                cancel(owner, earlier, timeout);
             }
             return call;
         } catch (InterruptedException | RuntimeException e) {
@@ -52,14 +52,14 @@ public final class HoldCalls {
     }
 
     /** If the request has not arrived yet, the cluster remembers its tag as given up, and will not execute it. */
-    private void cancel(Owner owner, HoldRegistry.Giving earlier, Duration patience) throws InterruptedException {
+    private void cancel(Owner owner, HoldRegistry.Giving earlier, Duration timeout) throws InterruptedException {
         GiveUpRequest request = GiveUpRequest.newBuilder()
                 .setOwner(RequestFields.owner(owner))
                 .setName(earlier.firstName())
                 .setTag(earlier.tag())
                 .build();
         try {
-            var unused = router.call(LockServiceGrpc.getGiveUpMethod(), request, 0, patience);
+            var unused = router.call(LockServiceGrpc.getGiveUpMethod(), request, 0, timeout);
         } catch (HoldfastException.InvalidArgument | HoldfastException.TooLate | HoldfastException.NoSuchSession e) {
             // The request was executed before, or can no longer be executed.
         }

@@ -13,27 +13,10 @@ import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.lease.HoldRegistry;
 import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
-import io.holdfast.client.internal.protocol.ProcessLabel;
-import io.holdfast.client.internal.protocol.RequestFields;
 import io.holdfast.client.internal.protocol.ResponseReader;
 import io.holdfast.client.spi.ClientClock;
-import io.holdfast.v1.AcquireAllRequest;
-import io.holdfast.v1.AcquireAllResponse;
-import io.holdfast.v1.AcquireRequest;
-import io.holdfast.v1.AcquireResponse;
-import io.holdfast.v1.AnswerHeader;
 import io.holdfast.v1.GetLockRequest;
-import io.holdfast.v1.GiveUpAllRequest;
-import io.holdfast.v1.GiveUpAllResponse;
-import io.holdfast.v1.GiveUpRequest;
-import io.holdfast.v1.GiveUpResponse;
-import io.holdfast.v1.GrantedAll;
-import io.holdfast.v1.Hold;
 import io.holdfast.v1.LockServiceGrpc;
-import io.holdfast.v1.ReleaseAllRequest;
-import io.holdfast.v1.ReleaseRequest;
-import io.holdfast.v1.RequestTag;
-import io.holdfast.v1.Want;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -99,22 +82,41 @@ public final class LockAcquirer {
     }
 
     /**
-     * Acquires locks.
+     * Acquires one lock.
      *
-     * @param isSet whether to request a set; otherwise {@code request} has one lock
      * @param search how long to search for a leader that answers
      * @param onWaiting receives the present holder each time that a node reports one
      */
-    public Result acquire(LockSetRequest request, boolean isSet, Duration search, Consumer<Holder> onWaiting)
+    public Result acquire(LockRequest request, Duration search, Consumer<Holder> onWaiting)
             throws InterruptedException {
-        ClientObserver.Asked asked = observer.asked(
-                request.wants().stream().map(LockSetRequest.Want::name).toList());
+        List<String> names = List.of(request.name());
+        return observed(names, request.requestId(), search, tag -> {
+            AcquireCalls one = new OneLockCalls(router, request, tag);
+            return new Attempt(one, request.owner(), names, request.ttl(), request.maxWait(), search).run(onWaiting);
+        });
+    }
+
+    /** Acquires several locks, all or none. The parameters are those of {@link #acquire}. */
+    public Result acquireAll(LockSetRequest request, Duration search, Consumer<Holder> onWaiting)
+            throws InterruptedException {
+        List<String> names =
+                request.wants().stream().map(LockSetRequest.Want::name).toList();
+        return observed(names, request.requestId(), search, tag -> {
+            AcquireCalls set = new LockSetCalls(router, request, tag);
+            return new Attempt(set, request.owner(), names, request.ttl(), request.maxWait(), search).run(onWaiting);
+        });
+    }
+
+    /** Runs an attempt with a request tag, and tells the observer how it ends. */
+    private Result observed(
+            List<String> names, Optional<String> requestId, Duration search, RequestTags.Tagged<Result> attempt)
+            throws InterruptedException {
+        ClientObserver.Asked asked = observer.asked(names);
         Result result;
         running.incrementAndGet();
         try {
             router.requireOpen();
-            result = tags.with(
-                    request.requestId(), search, tag -> new Attempt(request, isSet, tag, search).run(onWaiting));
+            result = tags.with(requestId, search, attempt);
         } catch (InterruptedException | RuntimeException e) {
             asked.failed(e);
             throw e;
@@ -150,16 +152,41 @@ public final class LockAcquirer {
      */
     public static long blockMillis(long ttlMillis, long leftNanos) {
         long block = ttlMillis == 0 ? MAX_BLOCK_MILLIS : Math.min(MAX_BLOCK_MILLIS, ttlMillis / 3);
-        return Math.max(1, Math.min(block, Attempt.millis(Duration.ofNanos(leftNanos))));
+        return Math.max(1, Math.min(block, millis(Duration.ofNanos(leftNanos))));
+    }
+
+    /** {@return the TTL for the protocol; 0 for a session, which has its own} */
+    static long ttlMillis(Owner owner, Duration ttl) {
+        return owner instanceof Owner.Session ? 0 : millis(ttl);
+    }
+
+    /** {@return the longest wait for the protocol; -1 for no limit} */
+    static long waitMillis(Duration maxWait) {
+        return isForever(maxWait) ? -1 : millis(maxWait);
+    }
+
+    /** Whole milliseconds, rounded up, because 0 means not to wait. */
+    private static long millis(Duration duration) {
+        return duration.plusNanos(999_999).toMillis();
+    }
+
+    private static boolean isForever(Duration maxWait) {
+        return maxWait.compareTo(LockRequest.FOREVER) >= 0;
     }
 
     /** One request with all its repetitions. For one thread. */
     private final class Attempt {
+        private final AcquireCalls request;
         private final Owner owner;
-        private final AcquireAllRequest request;
-        private final boolean isSet;
-        private final Duration patience;
+        private final List<String> names;
+        private final long ttlMillis;
+        private final Duration maxWait;
         private final Duration search;
+        private final ClientClock.Reading start = clock.read();
+
+        // How long the node may wait before it answers the next repetition, and when the last answered one was sent.
+        private long blockNanos;
+        private ClientClock.Reading sent = start;
 
         // Whether the client has a place in the queue: then the lock can be granted without another request.
         private boolean isQueued;
@@ -168,47 +195,31 @@ public final class LockAcquirer {
         private boolean isIncomplete;
         private Optional<Holder> lastHolder = Optional.empty();
 
-        Attempt(LockSetRequest wanted, boolean isSet, RequestTag tag, Duration search) {
-            this.owner = wanted.owner();
-            this.isSet = isSet;
-            this.patience = wanted.patience();
+        Attempt(
+                AcquireCalls request,
+                Owner owner,
+                List<String> names,
+                Duration ttl,
+                Duration maxWait,
+                Duration search) {
+            this.request = request;
+            this.owner = owner;
+            this.names = names;
+            this.ttlMillis = ttlMillis(owner, ttl);
+            this.maxWait = maxWait;
             this.search = search;
-            long ttl = wanted.owner() instanceof Owner.Session ? 0 : millis(wanted.ttl());
-            AcquireAllRequest.Builder message = AcquireAllRequest.newBuilder()
-                    .setOwner(RequestFields.owner(wanted.owner()))
-                    .setTag(tag)
-                    .setTtlMs(ttl)
-                    .setWaitMs(isForever() ? -1 : millis(patience))
-                    .setOwnerLabel(ProcessLabel.or(wanted.label()))
-                    .setAllowDeadlock(wanted.allowsDeadlock());
-            for (LockSetRequest.Want want : wanted.wants()) {
-                message.addWants(Want.newBuilder()
-                        .setName(RequestFields.text("name", want.name()))
-                        .setTerms(RequestFields.terms(want.terms())));
-            }
-            this.request = message.build();
-        }
-
-        /** Whole milliseconds, rounded up, because 0 means not to wait. */
-        private static long millis(Duration duration) {
-            return duration.plusNanos(999_999).toMillis();
-        }
-
-        private boolean isForever() {
-            return patience.compareTo(LockRequest.FOREVER) >= 0;
         }
 
         /** Measured by this process's own clock, because lease time can stand still. */
-        private long leftNanos(ClientClock.Reading start) {
-            return isForever() ? Long.MAX_VALUE : patience.toNanos() - (clock.nanoTime() - start.nanos());
+        private long leftNanos() {
+            return isForever(maxWait) ? Long.MAX_VALUE : maxWait.toNanos() - (clock.nanoTime() - start.nanos());
         }
 
         Result run(Consumer<Holder> onWaiting) throws InterruptedException {
-            ClientClock.Reading start = clock.read();
             try {
                 Result result;
-                try (HoldRegistry.Obtaining call = calls.obtaining(owner, names(), search)) {
-                    result = repeat(call, start, onWaiting);
+                try (HoldRegistry.Obtaining call = calls.obtaining(owner, names, search)) {
+                    result = repeat(call, onWaiting);
                 }
                 if (isIncomplete) {
                     abandon();
@@ -217,7 +228,6 @@ public final class LockAcquirer {
             } catch (InterruptedException e) {
                 abandon();
                 throw e;
-
             } catch (HoldfastException.Unavailable e) {
                 // No node would receive that the client gives up. The lock can still be granted until the lease
                 // expires.
@@ -232,70 +242,71 @@ public final class LockAcquirer {
             }
         }
 
-        private Result repeat(HoldRegistry.Obtaining call, ClientClock.Reading start, Consumer<Holder> onWaiting)
-                throws InterruptedException {
+        private Result repeat(HoldRegistry.Obtaining call, Consumer<Holder> onWaiting) throws InterruptedException {
             while (true) {
-                Router.Answered<AcquireAllResponse> answered = send(blockMillis(request.getTtlMs(), leftNanos(start)));
-                AcquireAllResponse response = answered.response();
-                router.learn(response.getHeader());
-                switch (response.getResultCase()) {
-                    case GRANTED -> {
-                        return granted(call, response.getGranted(), response.getHeader(), answered.sent());
-                    }
-                    case NOT_GRANTED -> {
-                        return new Result.Refused(ResponseReader.notGranted(response.getNotGranted()));
-                    }
-                    case ENDED -> {
-                        return ended(ResponseReader.ended(response.getEnded()));
-                    }
-                    case WAITING -> isQueued = true;
-                    case RESULT_NOT_SET -> throw ResponseReader.unknownResult();
+                long blockMillis = blockMillis(ttlMillis, leftNanos());
+                blockNanos = waitMillis(maxWait) == 0 ? 0 : TimeUnit.MILLISECONDS.toNanos(blockMillis);
+                AcquireCalls.Reply reply = request.send(this::call, blockMillis);
+                router.learn(reply.header());
+                if (reply instanceof AcquireCalls.Held held) {
+                    return granted(call, held);
                 }
-                Optional<Holder> holder = ResponseReader.holder(
-                        response.getWaiting().hasHolder(), response.getWaiting().getHolder());
+                if (reply instanceof AcquireCalls.Over over) {
+                    return refused(over.why());
+                }
+                isQueued = true;
+                Optional<Holder> holder = ((AcquireCalls.Queued) reply).holder();
                 lastHolder = holder.isPresent() ? holder : lastHolder;
                 holder.ifPresent(onWaiting);
                 if (Thread.interrupted()) {
                     // A call whose response has already arrived does not notice the interrupt.
                     throw new InterruptedException("interrupted while waiting for a lock");
                 }
-                if (leftNanos(start) <= 0) {
+                if (leftNanos() <= 0) {
                     // If the lock was granted meanwhile, this process holds it since the last answered request.
-                    GiveUpAllResponse late = giveUp(search);
-                    return late.hasGranted()
-                            ? granted(call, late.getGranted(), late.getHeader(), answered.sent())
+                    Optional<AcquireCalls.Held> late = request.giveUp(search);
+                    return late.isPresent()
+                            ? granted(call, late.get())
                             : new Result.Refused(new Acquisition.NotGranted(Acquisition.Reason.TIMED_OUT, holder));
                 }
             }
         }
 
-        private Result granted(
-                HoldRegistry.Obtaining call, GrantedAll all, AnswerHeader header, ClientClock.Reading sent) {
-            if (all.getHoldsCount() < request.getWantsCount()) {
+        private <Q, R> R call(MethodDescriptor<Q, R> method, Q message) throws InterruptedException {
+            Router.Answered<R> answered = isQueued
+                    ? router.callAgain(method, message, blockNanos, search)
+                    : router.call(method, message, blockNanos, search);
+            sent = answered.sent();
+            return answered.response();
+        }
+
+        private Result granted(HoldRegistry.Obtaining call, AcquireCalls.Held held) {
+            if (held.holds().size() < names.size()) {
                 isIncomplete = true;
                 return new Result.Refused(new Acquisition.NotGranted(Acquisition.Reason.REVOKED, Optional.empty()));
             }
             LocalLease lease = new LocalLease(
-                    clock, drift, sent, Duration.ofMillis(all.getHolds(0).getTtlMs()));
+                    clock, drift, sent, Duration.ofMillis(held.holds().get(0).getTtlMs()));
             List<Holder> holds =
-                    all.getHoldsList().stream().map(ResponseReader::holder).toList();
+                    held.holds().stream().map(ResponseReader::holder).toList();
+            String clusterId = held.header().getClusterId();
             List<LocalHold> local = holds.stream()
-                    .map(it -> call.granted(it.name(), it.token(), it.notice(), lease, header.getClusterId()))
+                    .map(it -> call.granted(it.name(), it.token(), it.notice(), lease, clusterId))
                     .toList();
-            return new Result.Granted(all.getToken(), holds, local, lease, () -> {
+            return new Result.Granted(held.token(), holds, local, lease, () -> {
                 local.forEach(LocalHold::dropGrant);
                 abandon();
             });
         }
 
         /** If the wait has timed out in the cluster, the response does not name the holder. So this asks for it. */
-        private Result ended(Acquisition.NotGranted why) throws InterruptedException {
+        private Result refused(Acquisition.NotGranted why) throws InterruptedException {
             if (why.reason() != Acquisition.Reason.TIMED_OUT) {
                 return new Result.Refused(why);
             }
             Optional<Holder> holder = Optional.empty();
-            for (int i = 0; i < request.getWantsCount() && holder.isEmpty(); i++) {
-                holder = holder(request.getWants(i).getName());
+            for (int i = 0; i < names.size() && holder.isEmpty(); i++) {
+                holder = holder(names.get(i));
             }
             return new Result.Refused(
                     new Acquisition.NotGranted(why.reason(), holder.isPresent() ? holder : lastHolder));
@@ -327,128 +338,27 @@ public final class LockAcquirer {
         private void abandon() {
             try {
                 Uninterruptibly.run(() -> {
-                    GiveUpAllResponse response = giveUp(GIVE_UP_TIMEOUT);
-                    if (response.hasGranted() && !response.getIsShared()) {
-                        undo(response.getGranted().getToken());
+                    Optional<AcquireCalls.Held> late = request.giveUp(GIVE_UP_TIMEOUT);
+                    if (late.isPresent() && !late.get().isShared()) {
+                        undo(late.get().token());
                     }
-                    return response;
+                    return late;
                 });
-
             } catch (HoldfastException e) {
                 // No node answers. The place or the locks become free when the lease expires.
             }
         }
 
-        // The protocol has one method for a lock and another for a set. The rest of this class uses the messages for
-        // sets.
-
-        private Router.Answered<AcquireAllResponse> send(long blockMillis) throws InterruptedException {
-            long blockNanos = request.getWaitMs() == 0 ? 0 : TimeUnit.MILLISECONDS.toNanos(blockMillis);
-            if (isSet) {
-                AcquireAllRequest message =
-                        request.toBuilder().setBlockMs(blockMillis).build();
-                return call(LockServiceGrpc.getAcquireAllMethod(), message, blockNanos);
-            }
-            AcquireRequest message = AcquireRequest.newBuilder()
-                    .setOwner(request.getOwner())
-                    .setName(request.getWants(0).getName())
-                    .setTerms(request.getWants(0).getTerms())
-                    .setTag(request.getTag())
-                    .setTtlMs(request.getTtlMs())
-                    .setWaitMs(request.getWaitMs())
-                    .setBlockMs(blockMillis)
-                    .setOwnerLabel(request.getOwnerLabel())
-                    .setAllowDeadlock(request.getAllowDeadlock())
-                    .build();
-            Router.Answered<AcquireResponse> answered = call(LockServiceGrpc.getAcquireMethod(), message, blockNanos);
-            return new Router.Answered<>(asSet(answered.response()), answered.sent());
-        }
-
-        private <Q, R> Router.Answered<R> call(MethodDescriptor<Q, R> method, Q message, long blockNanos)
-                throws InterruptedException {
-            return isQueued
-                    ? router.callAgain(method, message, blockNanos, search)
-                    : router.call(method, message, blockNanos, search);
-        }
-
-        private static AcquireAllResponse asSet(AcquireResponse response) {
-            AcquireAllResponse.Builder all = AcquireAllResponse.newBuilder().setHeader(response.getHeader());
-            switch (response.getResultCase()) {
-                case GRANTED -> all.setGranted(asSet(response.getGranted()));
-                case NOT_GRANTED -> all.setNotGranted(response.getNotGranted());
-                case ENDED -> all.setEnded(response.getEnded());
-                case WAITING -> all.setWaiting(response.getWaiting());
-                case RESULT_NOT_SET -> {}
-            }
-            return all.build();
-        }
-
-        private static GrantedAll asSet(Hold hold) {
-            return GrantedAll.newBuilder()
-                    .setToken(hold.getToken())
-                    .addHolds(hold)
-                    .build();
-        }
-
-        /** Gives up the place in the queue. If it is too late for that, the response contains the grant. */
-        private GiveUpAllResponse giveUp(Duration timeout) throws InterruptedException {
-            if (isSet) {
-                GiveUpAllRequest message = GiveUpAllRequest.newBuilder()
-                        .setOwner(request.getOwner())
-                        .addAllNames(names())
-                        .setTag(request.getTag())
-                        .build();
-                return router.call(LockServiceGrpc.getGiveUpAllMethod(), message, 0, timeout)
-                        .response();
-            }
-            GiveUpRequest message = GiveUpRequest.newBuilder()
-                    .setOwner(request.getOwner())
-                    .setName(request.getWants(0).getName())
-                    .setTag(request.getTag())
-                    .build();
-            GiveUpResponse response = router.call(LockServiceGrpc.getGiveUpMethod(), message, 0, timeout)
-                    .response();
-            GiveUpAllResponse.Builder all = GiveUpAllResponse.newBuilder()
-                    .setHeader(response.getHeader())
-                    .setIsShared(response.getIsShared());
-            return (response.hasGranted() ? all.setGranted(asSet(response.getGranted())) : all).build();
-        }
-
-        private List<String> names() {
-            return request.getWantsList().stream().map(Want::getName).toList();
-        }
-
         private void undo(long token) throws InterruptedException {
             var unused = tags.with(tag -> {
-                Optional<HoldRegistry.Giving> call = calls.registry().undoing(owner, names(), token, tag);
+                Optional<HoldRegistry.Giving> call = calls.registry().undoing(owner, names, token, tag);
                 return call.isPresent()
                         && HoldCalls.send(call.get(), () -> {
-                            release(token, tag);
+                            request.release(token, tag, GIVE_UP_TIMEOUT);
                             call.get().endedUpTo(token);
                             return true;
                         });
             });
-        }
-
-        /** A single lock needs the method for one lock, because a cluster at feature level 1 refuses the one for sets. */
-        private void release(long token, RequestTag tag) throws InterruptedException {
-            if (isSet) {
-                ReleaseAllRequest message = ReleaseAllRequest.newBuilder()
-                        .setOwner(request.getOwner())
-                        .addAllNames(names())
-                        .setToken(token)
-                        .setTag(tag)
-                        .build();
-                var unused = router.call(LockServiceGrpc.getReleaseAllMethod(), message, 0, GIVE_UP_TIMEOUT);
-                return;
-            }
-            ReleaseRequest message = ReleaseRequest.newBuilder()
-                    .setOwner(request.getOwner())
-                    .setName(request.getWants(0).getName())
-                    .setToken(token)
-                    .setTag(tag)
-                    .build();
-            var unused = router.call(LockServiceGrpc.getReleaseMethod(), message, 0, GIVE_UP_TIMEOUT);
         }
     }
 }

@@ -126,15 +126,15 @@ final class CallLimit {
      * @return the permit, to be closed when the call has ended
      * @throws HoldfastException.Unavailable if there is none in time; nothing was sent
      */
-    Permit enter(MethodDescriptor<?, ?> method, long patienceNanos) throws InterruptedException {
+    Permit enter(MethodDescriptor<?, ?> method, long timeoutNanos) throws InterruptedException {
         if (UNLIMITED.contains(method)) {
             return () -> {};
         }
-        if (!permits.tryAcquire(patienceNanos, TimeUnit.NANOSECONDS)) {
+        if (!permits.tryAcquire(timeoutNanos, TimeUnit.NANOSECONDS)) {
             throw new HoldfastException.Unavailable(
                     false,
                     "too many requests: this client has " + limit + " open calls, and none ended within "
-                            + TimeUnit.NANOSECONDS.toMillis(patienceNanos) + " ms; use fewer threads, or try later");
+                            + TimeUnit.NANOSECONDS.toMillis(timeoutNanos) + " ms; use fewer threads, or try later");
         }
         AtomicBoolean isReleased = new AtomicBoolean();
         return () -> {

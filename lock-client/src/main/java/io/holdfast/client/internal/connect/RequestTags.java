@@ -29,10 +29,10 @@ public final class RequestTags {
      * have had an effect, it is sent again with the present lease time.
      *
      * @param givenId an id from the caller, with which another process may repeat the request
-     * @param patience how long to search for a node that reports the lease time
+     * @param timeout how long to search for a node that reports the lease time
      */
-    public <T> T with(Optional<String> givenId, Duration patience, Tagged<T> request) throws InterruptedException {
-        RequestTag tag = create(givenId, patience);
+    public <T> T with(Optional<String> givenId, Duration timeout, Tagged<T> request) throws InterruptedException {
+        RequestTag tag = create(givenId, timeout);
         String cluster = router.clusterId();
         try {
             return request.run(tag);
@@ -43,14 +43,14 @@ public final class RequestTags {
             if (!isReplaced && (e.mayHaveTakenEffect() || givenId.isPresent())) {
                 throw e;
             }
-            return request.run(create(givenId, patience));
+            return request.run(create(givenId, timeout));
         }
     }
 
-    private RequestTag create(Optional<String> givenId, Duration patience) throws InterruptedException {
+    private RequestTag create(Optional<String> givenId, Duration timeout) throws InterruptedException {
         return RequestTag.newBuilder()
                 .setId(givenId.map(id -> RequestFields.id("request", id)).orElseGet(RequestFields::randomId))
-                .setIssuedAt(router.leaseTime(patience))
+                .setIssuedAt(router.leaseTime(timeout))
                 .build();
     }
 }

@@ -50,8 +50,8 @@ public final class ResponseStream<Q, R> implements AutoCloseable {
      * @return the response; empty if none arrived in time
      * @throws StatusRuntimeException if the call has ended; its status is OK if the node ended it
      */
-    public Optional<R> next(Duration patience) throws InterruptedException {
-        Arrival<R> arrival = arrivals.poll(patience.toNanos(), TimeUnit.NANOSECONDS);
+    public Optional<R> next(Duration timeout) throws InterruptedException {
+        Arrival<R> arrival = arrivals.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
         if (arrival == null) {
             return Optional.empty();
         }

@@ -23,7 +23,7 @@ public final class RetrySchedule {
 
     private final ClientClock clock;
     private final long blockNanos;
-    private final long patienceNanos;
+    private final long timeoutNanos;
     private long endNanos;
     private long pauseNanos = FIRST_PAUSE_NANOS;
     private long limitNanos;
@@ -34,13 +34,13 @@ public final class RetrySchedule {
      * Starts now.
      *
      * @param blockNanos how long the node may wait before it answers, for example for a lock
-     * @param patienceNanos how long to try, not counting {@code blockNanos}
+     * @param timeoutNanos how long to try, not counting {@code blockNanos}
      */
-    public RetrySchedule(ClientClock clock, long blockNanos, long patienceNanos) {
+    public RetrySchedule(ClientClock clock, long blockNanos, long timeoutNanos) {
         this.clock = clock;
         this.blockNanos = blockNanos;
-        this.patienceNanos = patienceNanos;
-        this.endNanos = clock.nanoTime() + Math.max(patienceNanos, blockNanos + ATTEMPT_NANOS);
+        this.timeoutNanos = timeoutNanos;
+        this.endNanos = clock.nanoTime() + Math.max(timeoutNanos, blockNanos + ATTEMPT_NANOS);
     }
 
     /**
@@ -71,7 +71,7 @@ public final class RetrySchedule {
         endNanos += Math.max(0, now - sentNanos - limitNanos);
         long pause = pauseNanos + clock.jitter(pauseNanos);
         pauseNanos = Math.min(MAX_PAUSE_NANOS, 2 * pauseNanos);
-        long minimum = Math.min(MIN_ATTEMPT_NANOS, patienceNanos / MIN_ATTEMPT_PART);
+        long minimum = Math.min(MIN_ATTEMPT_NANOS, timeoutNanos / MIN_ATTEMPT_PART);
         return endNanos - now <= pause + minimum ? OptionalLong.empty() : OptionalLong.of(pause);
     }
 

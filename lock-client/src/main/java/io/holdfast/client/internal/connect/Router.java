@@ -34,7 +34,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,9 +45,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Router implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
-
-    /** Methods whose names start like this change nothing. */
-    private static final Pattern READ = Pattern.compile("(Get|List|Check)[A-Z]");
 
     /** Time limit for the status of a node. */
     private static final long STATUS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -152,35 +148,36 @@ public final class Router implements AutoCloseable {
     }
 
     /**
-     * Sends a request until a node answers it.
+     * Sends a request until a node answers it. A failure can have had an effect unless the protocol declares the method
+     * as {@code NO_SIDE_EFFECTS}, which gRPC calls safe.
      *
      * @param blockNanos how long the node may wait before it answers, for example for a lock
-     * @param patience how long to try, not counting {@code blockNanos}
+     * @param callTimeout how long to try, not counting {@code blockNanos}
      * @throws HoldfastException if a retry is of no use, no node answers in time, or this client has too many open calls
      */
-    public <Q, R> Answered<R> call(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration patience)
+    public <Q, R> Answered<R> call(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout)
             throws InterruptedException {
-        requireOneCluster(patience);
+        requireOneCluster(callTimeout);
         // The other half of the time is for the response.
-        try (CallLimit.Permit permit = calls.enter(method, patience.toNanos() / 2)) {
+        try (CallLimit.Permit permit = calls.enter(method, callTimeout.toNanos() / 2)) {
             if (blockNanos > 0) {
                 calls.releaseAfter(
                         permit, RetrySchedule.ATTEMPT_FACTOR * calls.usualNanos() + RetrySchedule.MIN_ATTEMPT_NANOS);
             }
-            return repeat(method, request, blockNanos, patience);
+            return repeat(method, request, blockNanos, callTimeout);
         }
     }
 
     /** Like {@link #call}, for a request that renews a place in a queue. Like other renewals, it does not wait behind new calls. */
-    public <Q, R> Answered<R> callAgain(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration patience)
+    public <Q, R> Answered<R> callAgain(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout)
             throws InterruptedException {
-        requireOneCluster(patience);
-        return repeat(method, request, blockNanos, patience);
+        requireOneCluster(callTimeout);
+        return repeat(method, request, blockNanos, callTimeout);
     }
 
-    private <Q, R> Answered<R> repeat(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration patience)
+    private <Q, R> Answered<R> repeat(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout)
             throws InterruptedException {
-        RetrySchedule schedule = new RetrySchedule(clock, blockNanos, patience.toNanos());
+        RetrySchedule schedule = new RetrySchedule(clock, blockNanos, callTimeout.toNanos());
         String cause = "";
         Context context = blockNanos > 0 ? waitingCalls : Context.ROOT;
         while (true) {
@@ -207,7 +204,7 @@ public final class Router implements AutoCloseable {
             }
             learn(failure);
             if (!failure.isRetryable()) {
-                throw failure.toException(schedule.mayHaveArrived() && !isRead(method));
+                throw failure.toException(schedule.mayHaveArrived() && !method.isSafe());
             }
             // "No answer in time" does not replace an earlier cause that says more.
             cause = failure.isLate() && !cause.isEmpty() ? cause : endpoint + ": " + failure.message();
@@ -218,15 +215,12 @@ public final class Router implements AutoCloseable {
             OptionalLong pause = schedule.failed(isSent && failure.isIndefinite());
             if (pause.isEmpty()) {
                 throw new HoldfastException.Unavailable(
-                        schedule.mayHaveArrived() && !isRead(method),
-                        "no leader answered within " + patience.toMillis() + " ms (last: " + cause + ")" + NEXT_STEP);
+                        schedule.mayHaveArrived() && !method.isSafe(),
+                        "no leader answered within " + callTimeout.toMillis() + " ms (last: " + cause + ")"
+                                + NEXT_STEP);
             }
             clock.sleep(pause.getAsLong());
         }
-    }
-
-    private static boolean isRead(MethodDescriptor<?, ?> method) {
-        return READ.matcher(String.valueOf(method.getBareMethodName())).lookingAt();
     }
 
     /**
@@ -255,18 +249,18 @@ public final class Router implements AutoCloseable {
      *
      * @throws HoldfastException if the response is an error, or there is none in time
      */
-    public <Q, R> R callNode(String endpoint, MethodDescriptor<Q, R> method, Q request, Duration patience)
+    public <Q, R> R callNode(String endpoint, MethodDescriptor<Q, R> method, Q request, Duration callTimeout)
             throws InterruptedException {
         try {
-            verify(endpoint, patience.toNanos());
-            return send(method, request, endpoint, patience.toNanos(), Context.ROOT);
+            verify(endpoint, callTimeout.toNanos());
+            return send(method, request, endpoint, callTimeout.toNanos(), Context.ROOT);
         } catch (StatusRuntimeException e) {
             requireNotInterrupted();
             CallFailure failure = CallFailure.of(e);
             learn(failure);
             throw failure.isRetryable() && !failure.isOperationRefused()
                     ? new HoldfastException.Unavailable(
-                            failure.isIndefinite() && !isRead(method),
+                            failure.isIndefinite() && !method.isSafe(),
                             "the node at " + endpoint + " does not answer: " + failure.message() + NEXT_STEP)
                     : failure.toException(false);
         }
@@ -404,12 +398,12 @@ public final class Router implements AutoCloseable {
     /**
      * Returns a recent lease time, in ns, for a new request.
      *
-     * @param patience how long to search for a node that answers
+     * @param callTimeout how long to search for a node that answers
      * @throws HoldfastException.Unavailable if no node does
      */
-    public long leaseTime(Duration patience) throws InterruptedException {
+    public long leaseTime(Duration callTimeout) throws InterruptedException {
         if (!hasLeaseTime || clock.nanoTime() - leaseTimeSeenAt > LEASE_TIME_MAX_AGE_NANOS) {
-            discover(patience);
+            discover(callTimeout);
         }
         return leaseTime;
     }
@@ -561,12 +555,12 @@ public final class Router implements AutoCloseable {
      * @throws HoldfastException.InvalidArgument if they belong to several clusters
      * @throws HoldfastException.Unavailable if no node answers
      */
-    private void requireOneCluster(Duration patience) throws InterruptedException {
+    private void requireOneCluster(Duration callTimeout) throws InterruptedException {
         if (isOneCluster) {
             return;
         }
         if (configured.stream().noneMatch(identity::isVerified)) {
-            discover(patience);
+            discover(callTimeout);
         }
         // Usually the first node has named all the others as members, and none is left to ask.
         Map<String, Future<GetNodeStatusResponse>> asked = new LinkedHashMap<>();
@@ -649,8 +643,8 @@ public final class Router implements AutoCloseable {
     }
 
     /** Asks one node after the other for its status until one answers. */
-    private void discover(Duration patience) throws InterruptedException {
-        long end = clock.nanoTime() + patience.toNanos();
+    private void discover(Duration callTimeout) throws InterruptedException {
+        long end = clock.nanoTime() + callTimeout.toNanos();
         int first = next;
         long pause = RetrySchedule.FIRST_PAUSE_NANOS;
         for (int i = 0; ; i++) {
@@ -672,7 +666,7 @@ public final class Router implements AutoCloseable {
                 if (clock.nanoTime() - end >= 0) {
                     throw new HoldfastException.Unavailable(
                             false,
-                            "no node answered within " + patience.toMillis() + " ms (last: " + endpoint + ": "
+                            "no node answered within " + callTimeout.toMillis() + " ms (last: " + endpoint + ": "
                                     + failure.message() + ")" + NEXT_STEP);
                 }
             }

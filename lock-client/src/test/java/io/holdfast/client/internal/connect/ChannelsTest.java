@@ -145,7 +145,7 @@ class ChannelsTest {
         connectToAll();
         locks.onAcquire = request -> locks.waiting(request);
         CompletableFuture<Acquisition> asked = client.async()
-                .acquire(LockRequest.of("a").withTtl(Duration.ofSeconds(7)).withPatience(Duration.ofMinutes(1)));
+                .acquire(LockRequest.of("a").withTtl(Duration.ofSeconds(7)).withMaxWait(Duration.ofMinutes(1)));
         await().until(() -> !locks.acquires.isEmpty());
         nodes.forEach(DeadConnections::forgetAll);
         long begun = System.nanoTime();

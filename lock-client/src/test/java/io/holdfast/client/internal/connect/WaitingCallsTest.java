@@ -41,7 +41,7 @@ class WaitingCallsTest {
         };
 
         Acquisition result =
-                client.acquire(LockRequest.of("wanted").withPatience(LockRequest.FOREVER), holder -> reachLimit());
+                client.acquire(LockRequest.of("wanted").withMaxWait(LockRequest.FOREVER), holder -> reachLimit());
 
         assertThat(result).isInstanceOf(Acquisition.Granted.class);
     }
