@@ -1,5 +1,6 @@
 package io.holdfast.bench;
 
+import io.holdfast.bench.load.BenchWorkload;
 import io.holdfast.bench.profile.ProfileCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -25,6 +26,8 @@ public final class BenchMain {
     }
 
     static CommandLine commands() {
-        return new CommandLine(new BenchMain()).setCaseInsensitiveEnumValuesAllowed(true);
+        return new CommandLine(new BenchMain())
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .registerConverter(BenchWorkload.class, BenchWorkload::of);
     }
 }

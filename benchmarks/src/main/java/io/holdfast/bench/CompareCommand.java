@@ -5,6 +5,7 @@ import io.holdfast.bench.load.BenchWorkload;
 import io.holdfast.bench.load.Sizes;
 import io.holdfast.bench.report.JsonLines;
 import io.holdfast.bench.report.Plots;
+import io.holdfast.bench.report.ResultFormat;
 import io.holdfast.bench.report.RoundSummary;
 import io.holdfast.bench.report.Tables;
 import io.holdfast.bench.system.Servers;
@@ -33,28 +34,29 @@ import picocli.CommandLine.Option;
             "",
             "Starts each lock service in turn on this machine, without data, with three servers that sync each write"
                     + " (Redis: one server; Hazelcast: log only in memory), and measures it with its own Java client."
-                    + " Rounds are interleaved. W1 distinct names, W2 one hot name, W3 renewed leases, W4 leader killed,"
-                    + " W5 expiry lag, W6 fixed rate, W7 mass expiry, W8 reads, W9 growth (W7 and W9: only Holdfast),"
-                    + " W10 a thousand renewed leases beside the callers of W1, W11 the load of W6 beside 5,600 useless"
-                    + " connections to each port (only Holdfast), W12 the load of W6 without a warm-up (list it first),"
-                    + " W13 the load of W6 beside waiting callers (only Holdfast).",
+                    + " Rounds are interleaved. List cold-start first, because it needs new nodes."
+                    + " docs/performance.md describes the workloads.",
             "No other programs should run at the same time. DIR gets results.jsonl, summary.jsonl, tables.md and plots. The"
                     + " summary includes earlier rounds in DIR, so a long comparison can be made in parts.",
-            "With -o json: system, workload, clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
+            "With -o json: system, workload (W1 to W13), clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
                     + " Least and Most if there were several rounds.",
             "",
             "Examples:",
             "  holdfast-bench compare --quick",
-            "  holdfast-bench compare --systems holdfast,etcd --workloads W1 --clients 64,256 --rounds 5",
-            "  holdfast-bench compare --systems holdfast --workloads W9 --rounds 1"
+            "  holdfast-bench compare --systems holdfast,etcd --workloads distinct-names --clients 64,256 --rounds 5",
+            "  holdfast-bench compare --systems holdfast --workloads growth --rounds 1"
         })
 final class CompareCommand implements Callable<Integer> {
     private static final int LINE_MILLIS = 30_000;
     private static final int LINE_LENGTH = 100;
 
+    private static final List<BenchWorkload> QUICK_WORKLOADS =
+            List.of(BenchWorkload.DISTINCT_NAMES, BenchWorkload.ONE_LOCK, BenchWorkload.EXPIRY);
     private static final Sizes QUICK = new Sizes(List.of(1, 64, 256), 5, 2, 1_000, List.of(1_000), 1, 5, 100);
 
-    @Option(names = "--quick", description = "One round of W1, W2 and W5 with short runs: under three minutes.")
+    @Option(
+            names = "--quick",
+            description = "One round of distinct-names, one-lock and expiry with short runs: under three minutes.")
     private boolean isQuick;
 
     @Option(
@@ -64,17 +66,24 @@ final class CompareCommand implements Callable<Integer> {
     private List<SystemType> systems =
             Stream.of(SystemType.values()).filter(system -> !system.isVariant()).toList();
 
-    @Option(names = "--workloads", split = ",", description = "The workloads (default: all except W7 and W9 to W13).")
+    @Option(
+            names = "--workloads",
+            split = ",",
+            description =
+                    "The workloads, by name or as W1 to W13: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
     private List<BenchWorkload> workloads = List.of(
-            BenchWorkload.W1,
-            BenchWorkload.W2,
-            BenchWorkload.W3,
-            BenchWorkload.W4,
-            BenchWorkload.W5,
-            BenchWorkload.W6,
-            BenchWorkload.W8);
+            BenchWorkload.DISTINCT_NAMES,
+            BenchWorkload.ONE_LOCK,
+            BenchWorkload.RENEWALS,
+            BenchWorkload.LEADER_KILL,
+            BenchWorkload.EXPIRY,
+            BenchWorkload.FIXED_RATE,
+            BenchWorkload.READS);
 
-    @Option(names = "--clients", split = ",", description = "Callers of W1, W10 and W13 (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--clients",
+            split = ",",
+            description = "Callers of distinct-names, overload and waiters (default: ${DEFAULT-VALUE}).")
     private List<Integer> clients = List.of(1, 16, 64, 256, 1_024);
 
     @Option(
@@ -99,31 +108,32 @@ final class CompareCommand implements Callable<Integer> {
     @Option(
             names = "--leases",
             defaultValue = "10000",
-            description = "Leases of W3 and W7 (default: ${DEFAULT-VALUE}).")
+            description = "Leases of renewals and mass-expiry (default: ${DEFAULT-VALUE}).")
     private int leases;
 
     @Option(
             names = "--growth",
             split = ",",
-            description = "Leases of W9, one figure for each (default: ${DEFAULT-VALUE}).")
+            description = "Leases of growth, one figure for each (default: ${DEFAULT-VALUE}).")
     private List<Integer> growth = List.of(1_000, 100_000, 1_000_000);
 
     @Option(
             names = "--kills",
             defaultValue = "2",
-            description = "Killed leaders in each W4 (default: ${DEFAULT-VALUE}).")
+            description = "Killed leaders in each round of leader-kill (default: ${DEFAULT-VALUE}).")
     private int kills;
 
     @Option(
             names = "--samples",
             defaultValue = "40",
-            description = "Leases that expire in each W5 (default: ${DEFAULT-VALUE}).")
+            description = "Leases that expire in each round of expiry (default: ${DEFAULT-VALUE}).")
     private int samples;
 
     @Option(
             names = "--rate",
             defaultValue = "100",
-            description = "Locks acquired and released per second in W6 and W11 to W13 (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Locks acquired and released per second in fixed-rate, crowded-ports, cold-start and waiters (default: ${DEFAULT-VALUE}).")
     private int rate;
 
     @Option(
@@ -168,7 +178,7 @@ final class CompareCommand implements Callable<Integer> {
     private List<SystemType> present() {
         List<SystemType> present = new ArrayList<>();
         for (SystemType system : systems) {
-            Optional<String> missing = system.in(out, launcher()).missing();
+            Optional<String> missing = system.in(out, SystemType.LAUNCHER).missing();
             if (missing.isPresent()) {
                 System.err.println(system.id() + " is left out; to include it, install " + missing.get());
             } else {
@@ -178,27 +188,11 @@ final class CompareCommand implements Callable<Integer> {
         return present;
     }
 
-    private static Path launcher() {
-        return Path.of(System.getProperty("holdfast.home", ""))
-                .resolve("holdfast")
-                .toAbsolutePath();
-    }
-
     private MeasureCommand.Plan plan(SystemType system) {
         String data = out.resolve("data").toAbsolutePath().toString();
-        return isQuick
-                ? new MeasureCommand.Plan(
-                        system,
-                        List.of(BenchWorkload.W1, BenchWorkload.W2, BenchWorkload.W5),
-                        QUICK,
-                        data,
-                        launcher().toString())
-                : new MeasureCommand.Plan(
-                        system,
-                        workloads,
-                        new Sizes(clients, warmSeconds, seconds, leases, growth, kills, samples, rate),
-                        data,
-                        launcher().toString());
+        Sizes sizes = isQuick ? QUICK : new Sizes(clients, warmSeconds, seconds, leases, growth, kills, samples, rate);
+        return new MeasureCommand.Plan(
+                system, isQuick ? QUICK_WORKLOADS : workloads, sizes, data, SystemType.LAUNCHER.toString());
     }
 
     /** Runs one round of one lock service in its own process. If it fails, the results until then are kept. */

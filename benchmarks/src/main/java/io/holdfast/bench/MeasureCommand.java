@@ -36,7 +36,7 @@ final class MeasureCommand implements Callable<Integer> {
         Plan todo = JsonLines.read(plan, Plan.class);
         PrintStream results = System.out;
         LockSystem system = todo.system().in(Path.of(todo.folder()), Path.of(todo.launcher()));
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(system), "stop"));
+        Runtime.getRuntime().addShutdownHook(new Thread(system::stopOrWarn, "stop"));
         endWithParent();
         system.start();
         WorkloadRun load = new WorkloadRun(
@@ -48,14 +48,6 @@ final class MeasureCommand implements Callable<Integer> {
         }
         return 0; // threads of client libraries still run: the exit of BenchMain ends them, and the hook stops the
         // servers
-    }
-
-    private static void stop(LockSystem system) {
-        try {
-            system.stop();
-        } catch (Exception e) {
-            System.err.println("holdfast-bench: cannot stop the servers: " + e);
-        }
     }
 
     /** Ends this process when {@code compare} has ended, which closes stdin. */

@@ -1,7 +1,11 @@
 package io.holdfast.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.bench.load.BenchWorkload;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
@@ -13,5 +17,15 @@ class BenchMainTest {
         CommandLine.ParseResult parsed = BenchMain.commands().parseArgs(command, "--help");
 
         assertThat(CommandLine.printHelpIfRequested(parsed)).isTrue();
+    }
+
+    @Test
+    void a_workload_is_chosen_by_its_name_or_its_id() {
+        CommandLine.ParseResult parsed = BenchMain.commands().parseArgs("compare", "--workloads", "one-lock,W13,w1");
+
+        assertThat(parsed.subcommand().matchedOptionValue("--workloads", List.<BenchWorkload>of()))
+                .containsExactly(BenchWorkload.ONE_LOCK, BenchWorkload.WAITERS, BenchWorkload.DISTINCT_NAMES);
+        assertThatThrownBy(() -> BenchMain.commands().parseArgs("profile", "--workloads", "W14"))
+                .hasMessageContaining("'W14' is not a workload; use one of [distinct-names, one-lock, ");
     }
 }

@@ -8,7 +8,7 @@ import java.util.Map;
  * The result of one round of a workload on one lock service.
  *
  * @param system the lock service
- * @param workload the workload, {@code W1} …
+ * @param workload the {@link BenchWorkload#id id} of the workload
  * @param clients the number of callers, or of leases for a workload without callers
  * @param values the figures by name, in the order in which they are shown; the name contains the unit
  */

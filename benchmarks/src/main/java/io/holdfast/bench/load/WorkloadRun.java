@@ -62,7 +62,7 @@ public final class WorkloadRun {
      * @param system the lock service
      * @param sizes the sizes of the workloads
      * @param results gets each result at once
-     * @param onMeasure is called after the warm-up of W1, W2 and W6, when the measurement begins
+     * @param onMeasure is called after the warm-up of distinct-names, one-lock and fixed-rate, when the measurement begins
      */
     public WorkloadRun(String name, LockSystem system, Sizes sizes, Consumer<BenchResult> results, Runnable onMeasure) {
         this.name = name;
@@ -79,29 +79,29 @@ public final class WorkloadRun {
      */
     public void run(BenchWorkload workload) throws Exception {
         switch (workload) {
-            case W1 -> distinctNames();
-            case W2 -> hotName();
-            case W3 -> keptLeases((LockSystem.Leases) system);
-            case W4 -> killedLeaders((LockSystem.Leader) system);
-            case W5 -> tell(workload, 1, new ExpiryLag(system, (LockSystem.Leases) system).run(sizes.samples()));
-            case W6 -> openLoop();
-            case W7 -> massExpiry((LockSystem.Filling) system);
-            case W8 -> reads((LockSystem.Reads) system);
-            case W9 -> growth((LockSystem.Filling) system);
-            case W10 -> overload((LockSystem.Leases) system);
-            case W11 -> crowdedPorts((LockSystem.Crowded) system);
-            case W12 -> coldStart((LockSystem.Leases) system);
-            case W13 -> waitingCallers((LockSystem.Filling) system);
+            case DISTINCT_NAMES -> distinctNames();
+            case ONE_LOCK -> hotName();
+            case RENEWALS -> keptLeases((LockSystem.Leases) system);
+            case LEADER_KILL -> killedLeaders((LockSystem.Leader) system);
+            case EXPIRY -> tell(workload, 1, new ExpiryLag(system, (LockSystem.Leases) system).run(sizes.samples()));
+            case FIXED_RATE -> openLoop();
+            case MASS_EXPIRY -> massExpiry((LockSystem.Filling) system);
+            case READS -> reads((LockSystem.Reads) system);
+            case GROWTH -> growth((LockSystem.Filling) system);
+            case OVERLOAD -> overload((LockSystem.Leases) system);
+            case CROWDED_PORTS -> crowdedPorts((LockSystem.Crowded) system);
+            case COLD_START -> coldStart((LockSystem.Leases) system);
+            case WAITERS -> waitingCallers((LockSystem.Filling) system);
         }
     }
 
     private void tell(BenchWorkload workload, int clients, Map<String, Double> values) {
-        results.accept(new BenchResult(name, workload.name(), clients, values));
+        results.accept(new BenchResult(name, workload.id(), clients, values));
     }
 
     private void distinctNames() throws Exception {
         for (int clients : sizes.clients()) {
-            tell(BenchWorkload.W1, clients, measurePairs(clients, WorkloadRun::ownName));
+            tell(BenchWorkload.DISTINCT_NAMES, clients, measurePairs(clients, WorkloadRun::ownName));
         }
     }
 
@@ -116,7 +116,7 @@ public final class WorkloadRun {
             LoadInterval interval = loop.measure(sizes.seconds());
             Map<String, Double> figures = interval.figures("pairsPerSecond");
             figures.put("unfairness", interval.unfairness());
-            tell(BenchWorkload.W2, HOT_CLIENTS, figures);
+            tell(BenchWorkload.ONE_LOCK, HOT_CLIENTS, figures);
         }
     }
 
@@ -161,7 +161,7 @@ public final class WorkloadRun {
         Map<String, Double> figures = new LinkedHashMap<>();
         figures.put("lost", (double) lost.count());
         cpu.addTo(figures);
-        tell(BenchWorkload.W3, sizes.leases(), figures);
+        tell(BenchWorkload.RENEWALS, sizes.leases(), figures);
     }
 
     private void killedLeaders(LockSystem.Leader leader) throws Exception {
@@ -181,7 +181,7 @@ public final class WorkloadRun {
                 Map<String, Double> figures = new LinkedHashMap<>();
                 figures.put("outageMs", interval.longestGapNanos() / 1e6);
                 figures.put("errors", (double) interval.errors());
-                tell(BenchWorkload.W4, KILL_CLIENTS, figures);
+                tell(BenchWorkload.LEADER_KILL, KILL_CLIENTS, figures);
                 leader.revive();
             }
         }
@@ -191,7 +191,7 @@ public final class WorkloadRun {
         LoadInterval interval = new OpenLoop(system, sizes.rate()).run(sizes.warmSeconds(), sizes.seconds(), onMeasure);
         Map<String, Double> figures = interval.figures("pairsPerSecond");
         figures.put("p999Ms", interval.millis(99.9));
-        tell(BenchWorkload.W6, sizes.rate(), figures);
+        tell(BenchWorkload.FIXED_RATE, sizes.rate(), figures);
     }
 
     /** Measures the first seconds of a service, if this is its first workload. */
@@ -201,7 +201,7 @@ public final class WorkloadRun {
                 .run(0, sizes.seconds(), onMeasure)
                 .figures("pairsPerSecond");
         figures.put("lost", (double) lost.count());
-        tell(BenchWorkload.W12, sizes.rate(), figures);
+        tell(BenchWorkload.COLD_START, sizes.rate(), figures);
     }
 
     /** Lets many leases expire together, while other clients acquire and release locks. */
@@ -227,7 +227,7 @@ public final class WorkloadRun {
             figures.put("p99BeforeMs", before.millis(99));
             figures.put("ratio", during.millis(99) / before.millis(99));
             figures.put("allExpiredWithinMs", gone.get());
-            tell(BenchWorkload.W7, sizes.leases(), figures);
+            tell(BenchWorkload.MASS_EXPIRY, sizes.leases(), figures);
         }
     }
 
@@ -238,7 +238,7 @@ public final class WorkloadRun {
         readInALoop(round -> reads.readStale("w8"))
                 .forEach((figure, value) ->
                         figures.put("stale" + Character.toUpperCase(figure.charAt(0)) + figure.substring(1), value));
-        tell(BenchWorkload.W8, CLIENTS, figures);
+        tell(BenchWorkload.READS, CLIENTS, figures);
         holder.release("w8", hold);
     }
 
@@ -270,7 +270,7 @@ public final class WorkloadRun {
             filling.fill("w9/more/" + leases + "/", SNAPSHOT_CHANGES, end);
             present += SNAPSHOT_CHANGES;
             figures.put("snapshotMs", filling.snapshot());
-            tell(BenchWorkload.W9, leases, figures);
+            tell(BenchWorkload.GROWTH, leases, figures);
         }
     }
 
@@ -280,7 +280,7 @@ public final class WorkloadRun {
         for (int clients : sizes.clients()) {
             Map<String, Double> figures = measurePairs(clients, WorkloadRun::ownName);
             figures.put("lost", (double) lost.count());
-            tell(BenchWorkload.W10, clients, figures);
+            tell(BenchWorkload.OVERLOAD, clients, figures);
         }
     }
 
@@ -290,7 +290,7 @@ public final class WorkloadRun {
         for (LockSystem.CrowdedPort port : crowded.ports()) {
             results.accept(new BenchResult(
                     name + ":" + port.name(),
-                    BenchWorkload.W11.name(),
+                    BenchWorkload.CROWDED_PORTS.id(),
                     Crowd.IDLE + Crowd.SLOW + Crowd.LARGE,
                     crowdedPort(port, lost)));
         }
@@ -330,7 +330,7 @@ public final class WorkloadRun {
                 while (waiters.size() < count) {
                     BenchCaller caller = system.caller(waiters.size());
                     waiters.add(threads.submit(() -> caller.acquire("w13/0")));
-                    Thread.sleep(1); // all at once would be an overload, which W10 measures
+                    Thread.sleep(1); // all at once would be an overload, which overload measures
                 }
                 Awaitility.await("all callers wait")
                         .atMost(60, TimeUnit.SECONDS)
@@ -340,7 +340,7 @@ public final class WorkloadRun {
                         .figures("pairsPerSecond");
                 figures.put("failedWaiters", (double)
                         waiters.stream().filter(Future::isDone).count());
-                tell(BenchWorkload.W13, count, figures);
+                tell(BenchWorkload.WAITERS, count, figures);
             }
         } finally {
             threads.shutdownNow();

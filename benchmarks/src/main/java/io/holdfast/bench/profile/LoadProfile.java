@@ -1,6 +1,7 @@
 package io.holdfast.bench.profile;
 
 import io.holdfast.bench.load.BenchResult;
+import io.holdfast.bench.load.BenchWorkload;
 import io.holdfast.bench.profile.Costs.Cost;
 import java.time.Instant;
 import java.util.Comparator;
@@ -15,8 +16,8 @@ import java.util.TreeMap;
  * The resources that all nodes together used under one load.
  *
  * @param system the lock service
- * @param workload the workload, {@code W1} …
- * @param clients the number of callers; for W6 the locks a second
+ * @param workload the {@link BenchWorkload#id id} of the workload
+ * @param clients the number of callers; for fixed-rate the locks a second
  * @param pairs the number of locks that were acquired and released
  * @param figures the costs of one such pair, or of one log entry, by name; each name contains the unit
  * @param threadPercent the share of each thread in the processor time; threads whose names differ only in a number are one
@@ -72,8 +73,8 @@ record LoadProfile(
     /** {@return the profile as text, with the five largest costs of each kind} */
     String text() {
         Formatter text = new Formatter(Locale.ROOT);
-        String unit = workload.equals("W6") ? "a second" : "callers";
-        text.format("%s, %s, %d %s: %,d locks%n", system, workload, clients, unit, pairs);
+        String unit = workload.equals(BenchWorkload.FIXED_RATE.id()) ? "a second" : "callers";
+        text.format("%s, %s, %d %s: %,d locks%n", system, BenchWorkload.of(workload), clients, unit, pairs);
         figures.forEach((name, value) -> text.format("  %-26s %,12.1f%n", name, value));
         text.format("  processor time by thread%n");
         threadPercent.entrySet().stream()

@@ -1,12 +1,12 @@
 package io.holdfast.bench.profile;
 
-import io.holdfast.bench.ResultFormat;
 import io.holdfast.bench.load.BenchResult;
 import io.holdfast.bench.load.BenchWorkload;
 import io.holdfast.bench.load.Sizes;
 import io.holdfast.bench.load.WorkloadRun;
 import io.holdfast.bench.profile.LoadProfile.Measurement;
 import io.holdfast.bench.report.JsonLines;
+import io.holdfast.bench.report.ResultFormat;
 import io.holdfast.bench.system.LockSystem;
 import io.holdfast.bench.system.SystemType;
 import java.nio.file.Files;
@@ -28,15 +28,15 @@ import picocli.CommandLine.Option;
                 "Shows what three nodes spend for each lock: processor time, memory, system calls and disk syncs.",
         footer = {
             "",
-            "Starts a cluster on this machine and puts loads on it: W1 (distinct names), W2 (one hot name), W6 (fixed rate),"
-                    + " and W1 with a Redis client. For each load it shows the costs of a lock that is acquired and released,"
+            "Starts a cluster on this machine and puts loads on it: distinct-names, one-lock, fixed-rate,"
+                    + " and distinct-names with a Redis client. For each load it shows the costs of a lock that is acquired and released,"
                     + " all nodes together, and the five largest causes. These figures change little if other programs run"
                     + " at the same time; the number of locks a second does. Needs Linux and a JDK.",
             "DIR gets profile.jsonl with the 40 largest causes, and the recordings of the JDK Flight Recorder.",
             "",
             "Examples:",
             "  holdfast-bench profile",
-            "  holdfast-bench profile --workloads W1 --clients 64 --seconds 20",
+            "  holdfast-bench profile --workloads distinct-names --clients 64 --seconds 20",
             "  holdfast-bench profile --systems holdfast-redis"
         })
 public final class ProfileCommand implements Callable<Integer> {
@@ -49,13 +49,14 @@ public final class ProfileCommand implements Callable<Integer> {
     @Option(
             names = "--workloads",
             split = ",",
-            description = "W1, W2 and W6 (default: all; with a Redis client only W1).")
+            description =
+                    "distinct-names, one-lock and fixed-rate (default: all; with a Redis client only distinct-names).")
     private List<BenchWorkload> workloads = List.of();
 
     @Option(
             names = "--clients",
             split = ",",
-            description = "Callers of W1 (default: 1,64,1024; with a Redis client 64).")
+            description = "Callers of distinct-names (default: 1,64,1024; with a Redis client 64).")
     private List<Integer> clients = List.of();
 
     @Option(names = "--seconds", defaultValue = "6", description = "Seconds for each load (default: ${DEFAULT-VALUE}).")
@@ -70,7 +71,7 @@ public final class ProfileCommand implements Callable<Integer> {
     @Option(
             names = "--rate",
             defaultValue = "1000",
-            description = "Locks acquired and released per second in W6 (default: ${DEFAULT-VALUE}).")
+            description = "Locks acquired and released per second in fixed-rate (default: ${DEFAULT-VALUE}).")
     private int rate;
 
     @Option(
@@ -101,14 +102,11 @@ public final class ProfileCommand implements Callable<Integer> {
     }
 
     private List<LoadProfile> profiles(SystemType type) throws Exception {
-        Path launcher = Path.of(System.getProperty("holdfast.home", ""))
-                .resolve("holdfast")
-                .toAbsolutePath();
-        LockSystem system = type.in(out.resolve("data").toAbsolutePath(), launcher);
+        LockSystem system = type.in(out.resolve("data").toAbsolutePath(), SystemType.LAUNCHER);
         if (!(system instanceof LockSystem.Replicated replicated)) {
             throw new IllegalArgumentException(type + " cannot be profiled: only holdfast and holdfast-redis can");
         }
-        Thread stop = new Thread(() -> stop(system), "stop");
+        Thread stop = new Thread(system::stopOrWarn, "stop");
         Runtime.getRuntime().addShutdownHook(stop);
         List<Measurement> loads = new ArrayList<>();
         Recordings recordings = new Recordings(out.resolve("recordings"));
@@ -123,13 +121,13 @@ public final class ProfileCommand implements Callable<Integer> {
             for (BenchWorkload workload : !workloads.isEmpty()
                     ? workloads
                     : isRedis
-                            ? List.of(BenchWorkload.W1)
-                            : List.of(BenchWorkload.W1, BenchWorkload.W2, BenchWorkload.W6)) {
+                            ? List.of(BenchWorkload.DISTINCT_NAMES)
+                            : List.of(BenchWorkload.DISTINCT_NAMES, BenchWorkload.ONE_LOCK, BenchWorkload.FIXED_RATE)) {
                 run.run(workload);
             }
             recordings.stop();
         } finally {
-            stop(system);
+            system.stopOrWarn();
             Runtime.getRuntime().removeShutdownHook(stop);
         }
         List<LoadProfile> profiles = new ArrayList<>();
@@ -137,14 +135,6 @@ public final class ProfileCommand implements Callable<Integer> {
             profiles.add(LoadProfile.of(load, recordings.between(load.begin(), load.end())));
         }
         return profiles;
-    }
-
-    private static void stop(LockSystem system) {
-        try {
-            system.stop();
-        } catch (Exception e) {
-            System.err.println("holdfast-bench: cannot stop the servers: " + e);
-        }
     }
 
     /** Reads the counters of the nodes when a load begins and ends. */

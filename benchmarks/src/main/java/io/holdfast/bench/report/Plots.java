@@ -1,5 +1,6 @@
 package io.holdfast.bench.report;
 
+import io.holdfast.bench.load.BenchWorkload;
 import io.holdfast.bench.report.RoundSummary.Spread;
 import java.awt.Color;
 import java.io.IOException;
@@ -19,17 +20,18 @@ import org.knowm.xchart.style.Styler;
 import org.knowm.xchart.style.markers.SeriesMarkers;
 import org.w3c.dom.Document;
 
-/** Plots the figures of W1 over the number of clients, as SVG files. Bars show the range between the rounds. */
+/** Plots the figures of distinct-names over the number of clients, as SVG files. Bars show the range between the rounds. */
 public final class Plots {
     private static final int WIDTH = 800;
     private static final int HEIGHT = 500;
 
     private Plots() {}
 
-    /** {@return the files that were written; empty if there are no results of W1} */
+    /** {@return the files that were written; empty if there are no results of distinct-names} */
     public static List<Path> write(List<RoundSummary> summaries, Path folder) throws IOException {
-        List<RoundSummary> pairs =
-                summaries.stream().filter(it -> it.workload().equals("W1")).toList();
+        List<RoundSummary> pairs = summaries.stream()
+                .filter(it -> it.workload().equals(BenchWorkload.DISTINCT_NAMES.id()))
+                .toList();
         if (pairs.isEmpty()) {
             return List.of();
         }

@@ -41,7 +41,8 @@ public final class Tables {
             }
             rows.add(row);
         }
-        return workload + ": " + BenchWorkload.valueOf(workload).title() + "\n\n" + aligned(rows);
+        BenchWorkload known = BenchWorkload.of(workload);
+        return known + " (" + workload + "): " + known.title() + "\n\n" + aligned(rows);
     }
 
     private static String withSpread(Spread spread) {

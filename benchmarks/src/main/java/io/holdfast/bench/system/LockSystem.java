@@ -25,6 +25,15 @@ public interface LockSystem {
     /** Disconnects and stops the servers. */
     void stop() throws Exception;
 
+    /** Stops the servers, and reports a failure on stderr. */
+    default void stopOrWarn() {
+        try {
+            stop();
+        } catch (Exception e) {
+            System.err.println("holdfast-bench: cannot stop the servers: " + e);
+        }
+    }
+
     /** A lock service whose locks belong to leases with a TTL. */
     interface Leases {
         /**

@@ -22,6 +22,10 @@ public enum SystemType {
     /** The CP subsystem of Hazelcast. */
     HAZELCAST;
 
+    /** The {@code holdfast} command of this checkout. */
+    public static final Path LAUNCHER =
+            Path.of(System.getProperty("holdfast.home", ""), "holdfast").toAbsolutePath();
+
     /**
      * {@return the lock service, which is not started yet}
      *

@@ -20,7 +20,7 @@ class WorkloadRunTest {
 
     @Test
     void each_number_of_callers_has_its_own_result() throws Exception {
-        run(new FakeLocks(0), BenchWorkload.W1);
+        run(new FakeLocks(0), BenchWorkload.DISTINCT_NAMES);
         assertThat(results).extracting(BenchResult::clients).containsExactly(1, 8);
         assertThat(results).allSatisfy(result -> {
             assertThat(result.values().get("pairsPerSecond")).isPositive();
@@ -30,15 +30,15 @@ class WorkloadRunTest {
 
     @Test
     void a_handover_before_the_lease_has_ended_counts_as_early() throws Exception {
-        assertThat(run(new FakeLocks(500), BenchWorkload.W5).values()).containsEntry("early", 5.0);
-        assertThat(run(new FakeLocks(0), BenchWorkload.W5).values()).containsEntry("early", 0.0);
+        assertThat(run(new FakeLocks(500), BenchWorkload.EXPIRY).values()).containsEntry("early", 5.0);
+        assertThat(run(new FakeLocks(0), BenchWorkload.EXPIRY).values()).containsEntry("early", 0.0);
     }
 
     @Test
     void a_pause_of_the_service_counts_for_all_requests_that_were_due_meanwhile() throws Exception {
         FakeLocks locks = new FakeLocks(0);
         locks.stopFor(500);
-        BenchResult result = run(locks, BenchWorkload.W6);
+        BenchResult result = run(locks, BenchWorkload.FIXED_RATE);
         // Half of the second's pairs were due then, and waited for a quarter of a second on average.
         assertThat(result.values().get("pairsPerSecond")).isEqualTo(200);
         assertThat(result.values().get("p99Ms")).isGreaterThan(400);
@@ -47,7 +47,7 @@ class WorkloadRunTest {
 
     @Test
     void a_service_without_a_leader_is_not_asked_to_kill_its_leader() {
-        assertThat(BenchWorkload.W4.suits(new FakeLocks(0))).isFalse();
-        assertThat(BenchWorkload.W3.suits(new FakeLocks(0))).isTrue();
+        assertThat(BenchWorkload.LEADER_KILL.suits(new FakeLocks(0))).isFalse();
+        assertThat(BenchWorkload.RENEWALS.suits(new FakeLocks(0))).isTrue();
     }
 }

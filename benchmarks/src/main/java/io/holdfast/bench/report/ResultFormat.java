@@ -1,4 +1,4 @@
-package io.holdfast.bench;
+package io.holdfast.bench.report;
 
 import picocli.CommandLine.Option;
 
