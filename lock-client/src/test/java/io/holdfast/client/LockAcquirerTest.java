@@ -196,6 +196,26 @@ class LockAcquirerTest {
     }
 
     @Test
+    void a_request_without_an_answer_may_have_taken_effect_unless_it_is_a_read() {
+        RuntimeException lost = FakeCluster.error(UNAVAILABLE, ErrorReason.OUTCOME_UNKNOWN, "");
+        cluster.onAcquire = request -> {
+            throw lost;
+        };
+        cluster.onGetLock = request -> {
+            throw lost;
+        };
+
+        assertThatThrownBy(() -> client.acquire(TRY))
+                .isInstanceOfSatisfying(
+                        HoldfastException.Unavailable.class,
+                        e -> assertThat(e.mayHaveTakenEffect()).isTrue());
+        assertThatThrownBy(() -> client.get("orders/42", false))
+                .isInstanceOfSatisfying(
+                        HoldfastException.Unavailable.class,
+                        e -> assertThat(e.mayHaveTakenEffect()).isFalse());
+    }
+
+    @Test
     void a_client_with_a_place_in_the_queue_may_still_get_the_lock_when_no_leader_answers() {
         cluster.onAcquire = request -> {
             if (cluster.acquires.size() == 1) {
