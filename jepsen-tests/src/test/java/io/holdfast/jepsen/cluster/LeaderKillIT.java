@@ -66,7 +66,7 @@ class LeaderKillIT {
     void service_is_back_soon_after_the_leader_was_killed(RealCluster cluster) {
         Figures gaps = Scenarios.failover(cluster, Rounds.orElse(2));
         System.out.println(gaps);
-        // This limit is generous enough for a busy machine. Measure reports the exact figure.
+        // This limit is generous enough for a busy machine. holdfast-bench reports the exact figure.
         assertThat(Duration.ofNanos(gaps.max())).isLessThan(Duration.ofSeconds(30));
     }
 

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
-import io.holdfast.jepsen.support.IdleCost;
 import io.holdfast.jepsen.support.MixedLoad;
 import io.holdfast.jepsen.support.OnSharedCluster;
 import io.holdfast.v1.GetNodeStatusResponse;
@@ -62,10 +61,10 @@ class ReplicaIT {
                         .allMatch(node -> node.status().orElseThrow().getLeases() == 0));
         Map<String, String> before = written(cluster);
 
-        IdleCost cost = IdleCost.of(cluster, Duration.ofSeconds(4));
-
-        System.out.println(cost);
-        assertThat(written(cluster)).isEqualTo(before);
+        await().during(Duration.ofSeconds(4))
+                .atMost(Duration.ofSeconds(30))
+                .failFast(() -> assertThat(written(cluster)).isEqualTo(before))
+                .until(() -> true);
     }
 
     /** {@return applied index of each node, size and time of last change of each of its files} */

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Many watchers, a few of which read nothing. The test is small enough for every build. {@code build-tools/measure-watch} does it with ten thousand. */
+/** Many watchers, a few of which read nothing. The test is small enough for every build. */
 @Tag("faults")
 class WatchCrowdIT {
     private static final String SMALL_BUFFER = "watch:\n  buffer-events: 1500\n";

@@ -13,7 +13,6 @@ import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.Owner;
-import io.holdfast.v1.ReleaseRequest;
 import io.holdfast.v1.RequestTag;
 import java.time.Duration;
 import java.util.Optional;
@@ -59,20 +58,6 @@ public final class LeaseFlood {
                             () -> LockServiceGrpc.newFutureStub(wire.channel()).acquire(request),
                             AcquireResponse::hasGranted)
                     .send();
-        }
-        awaitAll();
-    }
-
-    /** Releases them. */
-    public void release(int count, IntFunction<String> name) throws InterruptedException {
-        for (int i = 0; i < count; i++) {
-            ReleaseRequest request = ReleaseRequest.newBuilder()
-                    .setName(name.apply(i))
-                    .setOwner(Owner.newBuilder().setId("o-" + i))
-                    .setTag(tag(i))
-                    .build();
-            slots.acquire();
-            new Slot<>(() -> LockServiceGrpc.newFutureStub(wire.channel()).release(request), answer -> true).send();
         }
         awaitAll();
     }

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.jepsen.load.ClientCaller;
-import io.holdfast.jepsen.load.HoldingClient;
 import io.holdfast.jepsen.load.ServiceProbe;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
@@ -18,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Scenarios that a test runs once and that {@link Measure} runs many times. */
+/** Scenarios and clients that several tests use. */
 public final class Scenarios {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -74,29 +73,6 @@ public final class Scenarios {
             }
         }
         return new Figures("no service after kill -9 of the leader for", gaps);
-    }
-
-    /** {@return for how long a client found no service while the leader was frozen, each time} */
-    public static Figures freeze(RealCluster cluster, Duration span, int times) throws InterruptedException {
-        List<Long> gaps = new ArrayList<>();
-        try (HoldfastClient library = library(cluster);
-                ServiceProbe probe = new ServiceProbe(Names.fresh("probe"), new ClientCaller(library));
-                HoldingClient keeper = HoldingClient.of(library, Names.fresh("kept"), Duration.ofSeconds(5))) {
-            for (int i = 0; i < times; i++) {
-                probe.serviceAfter(System.nanoTime(), PATIENCE);
-                NodeProcess leader = cluster.leader();
-                long frozen = System.nanoTime();
-                leader.pause();
-                gaps.add(probe.serviceAfter(frozen, PATIENCE) - frozen);
-                // The frozen time is part of the scenario.
-                await().pollDelay(span).atMost(span.plusSeconds(10)).until(() -> true);
-                cluster.heal();
-                keeper.loss().ifPresent(loss -> {
-                    throw new AssertionError("a client that renewed lost its lock: " + loss);
-                });
-            }
-        }
-        return new Figures("no service after SIGSTOP of the leader for", gaps);
     }
 
     /** {@return a client of the library, as an application would make it} */
