@@ -12,8 +12,8 @@
   <description>The holdfast command, one class per subcommand.</description>
 
   <properties>
-    <!-- What ends a command in time is timed here. -->
-    <test.classes.at.once>1</test.classes.at.once>
+    <!-- Each command is a JVM. Tests that measure time are @Isolated. -->
+    <test.classes.at.once>2</test.classes.at.once>
   </properties>
 
   <dependencies>

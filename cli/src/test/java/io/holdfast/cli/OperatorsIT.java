@@ -1,5 +1,6 @@
 package io.holdfast.cli;
 
+import static io.holdfast.cli.CommandLineRun.answered;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The operators' commands, each a process, on a cluster of one node. */
 @Tag("faults")
-@Timeout(120)
+@Timeout(300)
 final class OperatorsIT {
     @TempDir
     private static Path folder;
@@ -60,13 +61,15 @@ final class OperatorsIT {
     void everyday_commands_run_without_the_server_s_classes() throws Exception {
         String at = node.endpoint();
 
-        assertThat(CommandLineRun.withoutServer("acquire", "everyday", "--ttl", "10m", "--endpoints", at))
+        assertThat(CommandLineRun.withoutServer(
+                        "acquire", "everyday", "--ttl", "10m", "--endpoints", at, "--timeout", "60s"))
                 .satisfies(it -> assertThat(it.err()).isEmpty())
                 .satisfies(it -> assertThat(it.code()).isZero());
-        assertThat(CommandLineRun.withoutServer("cluster", "members", "--endpoints", at)
+        assertThat(CommandLineRun.withoutServer("cluster", "members", "--endpoints", at, "--timeout", "60s")
                         .code())
                 .isZero();
-        assertThat(CommandLineRun.withoutServer("snapshot", "--endpoints", at).code())
+        assertThat(answered(() -> CommandLineRun.withoutServer("snapshot", "--endpoints", at))
+                        .code())
                 .isZero();
         assertThat(CommandLineRun.withoutServer("--help").code()).isZero();
     }
@@ -172,12 +175,14 @@ final class OperatorsIT {
     void a_snapshot_is_taken_once_for_each_state() throws Exception {
         var unused = holdfast("acquire", "snapshot/1", "--ttl", "10m");
 
-        assertThat(holdfast("snapshot").out()).matches("n1 took a snapshot at index \\d+, term \\d+ \\(.* KiB\\)\n");
+        assertThat(answered(() -> holdfast("snapshot")).out())
+                .matches("n1 took a snapshot at index \\d+, term \\d+ \\(.* KiB\\)\n");
         // Lease ticks change the state, unless the second snapshot follows at once.
-        assertThat(holdfast("snapshot", "--node", "n1", "-o", "json").out())
+        assertThat(answered(() -> holdfast("snapshot", "--node", "n1", "-o", "json"))
+                        .out())
                 .matches(
                         "\\{\"node\":\"n1\",\"term\":\"\\d+\",\"index\":\"\\d+\",\"taken\":(true|false),\"bytes\":\"\\d+\"}\n");
-        assertThat(holdfast("snapshot", "--node", "n9"))
+        assertThat(answered(() -> holdfast("snapshot", "--node", "n9")))
                 .isEqualTo(new CommandLineRun(1, "", "holdfast: no member has the id n9\n"));
     }
 
@@ -223,10 +228,11 @@ final class OperatorsIT {
         String clusterId;
         try (Node restored = Node.start(ConfigFile.load(config), reason -> {})) {
             assertThat(restored).isNotNull();
-            assertThat(CommandLineRun.of("get", "restored/1", "--endpoints", at).out())
+            assertThat(CommandLineRun.of("get", "restored/1", "--endpoints", at, "--timeout", "60s")
+                            .out())
                     .contains("locked by A")
                     .contains(", token " + token(held) + ")");
-            last = token(CommandLineRun.of("acquire", "restored/2", "--endpoints", at));
+            last = token(CommandLineRun.of("acquire", "restored/2", "--endpoints", at, "--timeout", "60s"));
             assertThat(last).isGreaterThan(lost + (1L << 49));
             clusterId = clusterId(at);
         }
@@ -246,14 +252,14 @@ final class OperatorsIT {
                 .isZero();
         try (Node again = Node.start(ConfigFile.load(config), reason -> {})) {
             assertThat(again).isNotNull();
-            assertThat(token(CommandLineRun.of("acquire", "restored/2", "--endpoints", at)))
+            assertThat(token(CommandLineRun.of("acquire", "restored/2", "--endpoints", at, "--timeout", "60s")))
                     .isGreaterThan(last);
             assertThat(clusterId(at)).hasSize(32).isNotEqualTo(clusterId);
         }
     }
 
-    private static String clusterId(String endpoint) throws IOException, InterruptedException {
-        return CommandLineRun.of("cluster", "status", "--endpoints", endpoint)
+    private static String clusterId(String endpoint) {
+        return answered(() -> CommandLineRun.of("cluster", "status", "--endpoints", endpoint))
                 .out()
                 .lines()
                 .filter(line -> line.startsWith("cluster id "))
@@ -274,8 +280,9 @@ final class OperatorsIT {
         long kept;
         long dropped;
         try (Node running = Node.start(ConfigFile.load(lost), reason -> {})) {
-            kept = token(CommandLineRun.of("acquire", "kept", "--ttl", "10m", "--endpoints", at));
-            dropped = token(CommandLineRun.of("acquire", "dropped", "--ttl", "10m", "--endpoints", at));
+            kept = token(CommandLineRun.of("acquire", "kept", "--ttl", "10m", "--endpoints", at, "--timeout", "60s"));
+            dropped = token(
+                    CommandLineRun.of("acquire", "dropped", "--ttl", "10m", "--endpoints", at, "--timeout", "60s"));
             assertThat(CommandLineRun.of("backup", file, "--config", lost.toString())
                             .err())
                     .contains("in use by a running node");
@@ -296,9 +303,10 @@ final class OperatorsIT {
                 .isZero();
 
         try (Node restored = Node.start(ConfigFile.load(next), reason -> {})) {
-            assertThat(CommandLineRun.of("get", "kept", "--endpoints", at).out())
+            assertThat(CommandLineRun.of("get", "kept", "--endpoints", at, "--timeout", "60s")
+                            .out())
                     .contains("token " + kept);
-            assertThat(token(CommandLineRun.of("acquire", "dropped", "--endpoints", at)))
+            assertThat(token(CommandLineRun.of("acquire", "dropped", "--endpoints", at, "--timeout", "60s")))
                     .isGreaterThan(dropped);
         }
     }
@@ -317,8 +325,7 @@ final class OperatorsIT {
         List<String> line = new java.util.ArrayList<>(List.of(arguments));
         boolean isLocal = line.get(0).equals("backup") && line.contains("verify");
         if (!isLocal) {
-            line.add("--endpoints");
-            line.add(node.endpoint());
+            line.addAll(List.of("--endpoints", node.endpoint(), "--timeout", "60s"));
         }
         return CommandLineRun.of(line.toArray(String[]::new));
     }

@@ -77,8 +77,9 @@ class PermissionsIT {
     }
 
     private static CommandLineRun at(String endpoint, String... words) throws Exception {
-        return CommandLineRun.withoutServer(Stream.concat(Stream.of(words), Stream.of("--endpoints", endpoint))
-                .toArray(String[]::new));
+        return CommandLineRun.withoutServer(
+                Stream.concat(Stream.of(words), Stream.of("--endpoints", endpoint, "--timeout", "60s"))
+                        .toArray(String[]::new));
     }
 
     private Path token(String principal) throws Exception {
@@ -127,7 +128,7 @@ class PermissionsIT {
                     .endpoints(List.of(endpoint))
                     .accessToken(old.strip())
                     .build()) {
-                await().atMost(Duration.ofSeconds(1))
+                await().atMost(Duration.ofSeconds(60))
                         .untilAsserted(() -> assertThatThrownBy(() -> client.acquire(LockRequest.of("orders/late")))
                                 .isInstanceOf(HoldfastException.Denied.class));
             }

@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Renews many leases over one stream, in virtual time and in the thread of the test. */
@@ -87,6 +88,7 @@ class LeaseStreamTest {
     }
 
     @Test
+    @Tag("slow")
     void after_an_outage_the_leases_with_the_least_time_are_renewed_first() {
         List<Grant> grants = keep(20_000, TTL);
         long commitNanos = 250_000_000;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** In random histories, a wait is refused as a deadlock if and only if it would never end, although all other owners release what they can. */
-@Tag("faults")
+@Tag("slow")
 class DeadlockHistoriesTest {
     private static final long HISTORIES = Long.getLong("holdfast.deadlock.histories", 10_000);
     private static final int SESSIONS = 5;

@@ -15,8 +15,10 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 
 /** Two states with the same digest behave alike from then on. */
+@Tag("slow")
 class DigestProperties {
     private static final long MILLI = 1_000_000;
 

@@ -30,6 +30,7 @@ import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -41,6 +42,7 @@ class FieldCasesTest {
     private final TestStore store = TestStore.raised();
 
     @Test
+    @Tag("slow")
     void spring_integration_11157_similar_names_do_not_block_each_other() {
         RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(11_157);
         var names = Stream.generate(() -> Long.toString(random.nextLong(), 36))

@@ -21,6 +21,7 @@ import io.holdfast.core.view.HoldView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  *
  * <p>The fingerprints were created with the first version. Never change them.
  */
+@Tag("slow")
 class FirstVersionTest {
     private static final long MILLI = 1_000_000;
     private static final long[] TTLS = {100, 100, 200, 300, 500, 700, 1_000, 3_000};

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cost of a command does not grow with the size of the store. */
-@Tag("faults")
+@Tag("slow")
 class GrowthTest {
     private static final long SECOND = 1_000_000_000;
     private static final int LEASES = 100_000;

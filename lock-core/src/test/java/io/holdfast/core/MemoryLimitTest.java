@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The limit for the memory of the store (invariant I8). */
@@ -96,6 +97,7 @@ class MemoryLimitTest {
     }
 
     @Test
+    @Tag("slow")
     void unconfirmed_answers_cannot_grow_without_end() {
         List<TestStore.Client> sessions =
                 Stream.generate(() -> store.session(TTL)).limit(200).toList();

@@ -22,13 +22,15 @@ class SnapshotProperties {
     private static final int STEPS = 50;
 
     @Property(edgeCases = EdgeCasesMode.NONE)
-    @Tag("faults")
-    void a_restored_table_continues_like_the_original_with_default_limits(
-            @ForAll("histories") List<HistoryStep> history, @ForAll("moments") List<Boolean> moments) {
-        check(Limits.DEFAULT, history, moments);
+    @Tag("slow")
+    void a_restored_table_continues_like_the_original_in_many_histories(
+            @ForAll boolean isTight,
+            @ForAll("histories") List<HistoryStep> history,
+            @ForAll("moments") List<Boolean> moments) {
+        check(isTight ? LockTableProperties.TIGHT : Limits.DEFAULT, history, moments);
     }
 
-    @Property(edgeCases = EdgeCasesMode.NONE)
+    @Property(edgeCases = EdgeCasesMode.NONE, tries = 25)
     void a_restored_table_continues_like_the_original_with_tight_limits(
             @ForAll("histories") List<HistoryStep> history, @ForAll("moments") List<Boolean> moments) {
         check(LockTableProperties.TIGHT, history, moments);

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Fencing tokens: unique, ascending, derived from the index of the grant (I2). */
@@ -51,6 +52,7 @@ class TokenTest {
     }
 
     @Test
+    @Tag("slow")
     void tokens_grow_when_one_entry_grants_more_locks_than_it_has_reserved_tokens() {
         int many = 70_000;
         TestStore big = new TestStore(new Limits(10, 10, many, many, 10, 60_000_000_000L, 10, 1_000, 1 << 20));

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -188,6 +189,7 @@ class ClientCasesTest {
     }
 
     @Test
+    @Tag("slow")
     void spring_integration_11157_many_names_that_one_client_holds_at_once_do_not_block_each_other()
             throws InterruptedException {
         List<HeldLock> held = new ArrayList<>();

@@ -13,6 +13,7 @@ import net.jqwik.api.GenerationMode;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AfterProperty;
 import net.jqwik.api.lifecycle.BeforeProperty;
 import org.slf4j.LoggerFactory;
@@ -22,9 +23,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@code -Dholdfast.histories=N} sets the number of histories, and {@code -Dholdfast.seed=S} the seed of the first.
  */
+@Tag("slow")
 class HoldContractTest {
     private static final long FIRST_SEED = Long.getLong("holdfast.seed", 1);
-    private static final int HISTORIES = Integer.getInteger("holdfast.histories", 500);
+    private static final int HISTORIES =
+            Integer.getInteger("holdfast.histories", Boolean.getBoolean("holdfast.nightly") ? 10_000 : 500);
 
     private final ClientHistory.CountingThread holder = new ClientHistory.CountingThread();
     private long histories;

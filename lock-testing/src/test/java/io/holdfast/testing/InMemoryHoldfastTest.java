@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -41,6 +42,7 @@ class InMemoryHoldfastTest {
     }
 
     @Test
+    @Tag("slow")
     void a_lock_is_renewed_for_days_of_virtual_time() throws InterruptedException {
         try (HeldLock held = hold(worker)) {
             holdfast.clock().advance(ofDays(1));

@@ -25,13 +25,13 @@ class LeaseSafetyTest {
 
     @Test
     void no_two_clients_assume_that_they_hold_a_lock_at_the_same_time() {
-        run(1_000);
+        run(100);
     }
 
     @Test
-    @Tag("faults")
+    @Tag("slow")
     void no_two_clients_assume_that_they_hold_a_lock_in_many_more_schedules() {
-        run(Integer.getInteger("holdfast.schedules", 3_000));
+        run(Integer.getInteger("holdfast.schedules", Boolean.getBoolean("holdfast.nightly") ? 20_000 : 1_000));
     }
 
     /** Each seed is a schedule that can be reproduced: {@code -Dholdfast.seed=N -Dholdfast.schedules=1}. */

@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("faults")
+@Tag("slow")
 class WorkloadRunTest {
     private static final Sizes SMALL = new Sizes(List.of(1, 8), 0, 1, 10, List.of(10), 1, 5, 200);
 

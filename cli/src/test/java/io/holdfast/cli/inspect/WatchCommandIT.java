@@ -1,5 +1,6 @@
 package io.holdfast.cli.inspect;
 
+import static io.holdfast.cli.CommandLineRun.answered;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.cli.CommandLineRun;
@@ -10,6 +11,7 @@ import io.holdfast.client.LockRequest;
 import io.holdfast.testing.RealHoldfast;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -86,11 +88,12 @@ final class WatchCommandIT {
             var granted =
                     (Acquisition.Granted) client.acquire(LockRequest.of("old/a").withTtl(Duration.ofMinutes(5)));
             for (String[] look : new String[][] {{"get", "old/a"}, {"list", "old/"}}) {
-                String json = watch(look[0], look[1], "--stale", "-o", "json").out();
+                String json = answered(() -> watch(look[0], look[1], "--stale", "-o", "json"))
+                        .out();
                 assertThat(json)
                         .startsWith("{\"name\":\"old/a\"")
                         .containsPattern("\"node\":\"n1\",\"appliedIndex\":\"\\d+\",\"ageMs\":\\d+}\n");
-                assertThat(watch(look[0], look[1], "--stale").err())
+                assertThat(answered(() -> watch(look[0], look[1], "--stale")).err())
                         .contains("read from node n1 at log index ", " old\n");
             }
             client.release(granted.grant());
@@ -105,10 +108,9 @@ final class WatchCommandIT {
     }
 
     private static CommandLineRun watch(String... arguments) throws IOException, InterruptedException {
-        String[] all = java.util.Arrays.copyOf(arguments, arguments.length + 2);
-        all[arguments.length] = "--endpoints";
-        all[arguments.length + 1] = node.endpoint();
-        return CommandLineRun.withoutServer(all);
+        return CommandLineRun.withoutServer(
+                Stream.concat(Stream.of(arguments), Stream.of("--endpoints", node.endpoint(), "--timeout", "60s"))
+                        .toArray(String[]::new));
     }
 
     private static long acquireAndRelease(String name) throws InterruptedException {

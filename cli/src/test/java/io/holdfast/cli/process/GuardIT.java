@@ -15,8 +15,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests what happens to a command when its supervisor, a separate process here, is killed, frozen or receives signals. */
+@Isolated("measures when a command ends")
 @Timeout(120)
 final class GuardIT {
     private static final int FOR_EVER = 1_000_000;

@@ -25,8 +25,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** {@code holdfast run} by its launcher, at a node in this JVM: what the command inherits, and what ends it. */
+@Isolated("measures when a command ends")
 @Timeout(120)
 final class RunIT {
     private static final String LAUNCHER =

@@ -22,8 +22,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** A command under a lease, in real processes. Commands write to files: our own output belongs to the test runner. */
+@Isolated("measures when a command ends")
 @Timeout(60)
 final class SupervisorIT {
     private static final Duration LONG = Duration.ofMinutes(5);

@@ -4,10 +4,12 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.client.ClientTls;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.RenewalTerms;
 import io.holdfast.client.observe.MicrometerObserver;
@@ -150,7 +152,8 @@ class JavaClientExamplesTest {
     }
 
     @Test
-    void a_client_takes_all_settings() throws IOException, GeneralSecurityException {
+    void a_client_with_all_settings_closes_without_stopping_the_application_s_executor()
+            throws IOException, GeneralSecurityException {
         Path authority = anyCertificate();
         ExecutorService threads = Executors.newCachedThreadPool();
         MeterRegistry registry = new SimpleMeterRegistry();
@@ -167,6 +170,9 @@ class JavaClientExamplesTest {
                 .build();
         // docs:end
         client.close(); // it has not connected to anything
+
+        assertThatThrownBy(() -> client.get("orders/42", false)).isInstanceOf(HoldfastException.ClientClosed.class);
+        assertThat(threads.isShutdown()).isFalse();
         threads.shutdown();
     }
 

@@ -2,7 +2,7 @@ package io.holdfast.examples.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.jepsen.process.ClassArchive;
+import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.jepsen.process.RealCluster;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScriptOutputType;
@@ -18,7 +18,7 @@ class RedisExampleIT {
 
     @Test
     void a_redis_client_gets_a_fencing_token() {
-        try (RealCluster cluster = RealCluster.start(folder.resolve("cluster"), 1, ClassArchive.quickJava())) {
+        try (RealCluster cluster = RealCluster.start(folder.resolve("cluster"), 1, JavaCommand.likeThisJvm())) {
             RedisClient client =
                     RedisClient.create("redis://" + cluster.redisAddresses().getFirst());
             RedisCommands<String, String> redis = client.connect().sync();

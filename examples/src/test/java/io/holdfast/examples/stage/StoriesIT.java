@@ -1,13 +1,41 @@
 package io.holdfast.examples.stage;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The stories, scaled down. */
+/** The stories, scaled down, on one stage. Prints them and their figures. */
 @Tag("faults")
-class StoriesIT extends OnStage {
+class StoriesIT {
     private static final Duration LEASE = Duration.ofSeconds(2);
+
+    /** Outlasts an election. */
+    private static final Duration LONGER_LEASE = Duration.ofSeconds(3);
+
+    private static final int LEADER_KILLS = 3;
+
+    private static Stage stage;
+
+    @BeforeAll
+    static void open() {
+        stage = Stage.open(Optional.empty(), System.out::println);
+    }
+
+    @AfterAll
+    static void close() {
+        stage.close();
+    }
+
+    private static void play(Story story) throws InterruptedException {
+        Figures figures = stage.play(story);
+        System.out.println(figures);
+        assertThat(figures).matches(Figures::areRight);
+    }
 
     @Test
     void no_ticket_is_sold_twice_and_none_is_left() throws InterruptedException {
@@ -27,5 +55,28 @@ class StoriesIT extends OnStage {
     @Test
     void each_video_is_stored_once_though_renders_hang_and_workers_die() throws InterruptedException {
         play(new VideoPipeline(30, 2, 8, 600, LEASE, 0));
+    }
+
+    @Test
+    void no_ticket_is_sold_twice_and_none_is_left_while_leaders_die() throws InterruptedException {
+        play(new FlashSale(60, 20, 2, LONGER_LEASE, LEADER_KILLS));
+    }
+
+    @Test
+    @Tag("nightly")
+    void nobody_is_charged_twice_and_nobody_is_skipped_while_leaders_die() throws InterruptedException {
+        play(new SubscriptionRenewal(40, 2, 1, LONGER_LEASE, LEADER_KILLS));
+    }
+
+    @Test
+    @Tag("nightly")
+    void a_paused_seller_oversells_unless_there_is_a_guard_while_leaders_die() throws InterruptedException {
+        play(new FrozenWorkerStory(LONGER_LEASE, Duration.ofSeconds(4), LEADER_KILLS));
+    }
+
+    @Test
+    @Tag("nightly")
+    void each_video_is_stored_once_though_renders_hang_and_workers_die_while_leaders_die() throws InterruptedException {
+        play(new VideoPipeline(48, 2, 10, 400, LONGER_LEASE, LEADER_KILLS));
     }
 }

@@ -24,10 +24,14 @@ import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.testing.RealHoldfast;
+import io.holdfast.v1.CallAnswers;
+import io.holdfast.v1.RenewResponse;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -42,10 +46,11 @@ class LostResponseIT {
 
     private final RealHoldfast holdfast = RealHoldfast.start();
     private final OneWayConnection connection = new OneWayConnection(holdfast.endpoint());
+    private final SkippingClock clock = new SkippingClock();
     private final HoldfastClient client = HoldfastClient.builder()
             .endpoints(List.of(holdfast.endpoint()))
             .timeout(ofSeconds(2))
-            .ports(new ClientPorts(ClientClock.SYSTEM, Agenda.thread(), connection, Runnable::run))
+            .ports(new ClientPorts(clock, Agenda.thread(), connection, Runnable::run))
             .build();
     private final HoldfastLockProvider provider = new HoldfastLockProvider(client);
 
@@ -98,9 +103,33 @@ class LostResponseIT {
                 .isEmpty();
     }
 
+    /** The system's clock, which a test can move forward. */
+    private static final class SkippingClock implements ClientClock {
+        volatile long skippedNanos;
+
+        @Override
+        public long nanoTime() {
+            return SYSTEM.nanoTime() + skippedNanos;
+        }
+
+        @Override
+        public long wallMillis() {
+            return SYSTEM.wallMillis() + TimeUnit.NANOSECONDS.toMillis(skippedNanos);
+        }
+
+        @Override
+        public void sleep(long nanos) throws InterruptedException {
+            SYSTEM.sleep(nanos);
+        }
+    }
+
     /** A connection to a node. It can lose or delay what the node sends. */
     private static final class OneWayConnection implements Endpoints, ClientInterceptor {
         private final ManagedChannel channel;
+
+        /** Gets a permit for each lost response to a renewal. */
+        final Semaphore lost = new Semaphore(0);
+
         volatile boolean losesResponses;
         volatile long delayMillis;
 
@@ -125,6 +154,8 @@ class LostResponseIT {
                                     LockSupport.parkNanos(ofMillis(delayMillis).toNanos());
                                     if (!losesResponses) {
                                         super.onMessage(message);
+                                    } else if (message instanceof RenewResponse || message instanceof CallAnswers) {
+                                        lost.release();
                                     }
                                 }
 

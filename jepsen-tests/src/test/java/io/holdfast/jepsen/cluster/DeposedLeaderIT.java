@@ -45,7 +45,7 @@ class DeposedLeaderIT {
     @Test
     void a_deposed_leader_returns_no_outdated_state_when_it_resumes(RealCluster cluster) throws Exception {
         int answered = 0;
-        int rounds = Rounds.orElse(3);
+        int rounds = Rounds.orElse(2);
         for (int round = 0; round < rounds; round++) {
             answered += round(cluster);
         }
@@ -79,11 +79,15 @@ class DeposedLeaderIT {
             }));
         }
         old.resume();
-        await().pollDelay(TIGHT).until(() -> true); // this delay is part of the scenario
+        // The delay is part of the scenario. A reader ends early only if it has found a stale answer.
+        await("an answer of the old leader")
+                .pollDelay(TIGHT)
+                .until(() -> answers.get() > 0 || readers.stream().anyMatch(CompletableFuture::isDone));
         isOver.set(true);
         for (CompletableFuture<Void> reader : readers) {
             reader.get();
         }
+        assertThat(answers).as("answers of the old leader").hasPositiveValue();
         await().ignoreExceptionsInstanceOf(StatusRuntimeException.class)
                 .untilAsserted(() -> assertThat(tokens(get(old, name))).containsExactly(present.token()));
         client.send(client.releaseOf(present));

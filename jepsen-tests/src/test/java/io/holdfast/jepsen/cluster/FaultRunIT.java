@@ -15,35 +15,57 @@ import io.holdfast.jepsen.spec.TraceCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Short runs of {@code holdfast-faults}. The folder of a run is kept if it breaks a rule. */
 @Tag("faults")
+@Order(1) // it takes longest
 class FaultRunIT {
-    private static final int SECONDS = 20;
+    private static final int SECONDS = Boolean.getBoolean("holdfast.nightly") ? 30 : 15;
 
     @ParameterizedTest
     @CsvSource({
         "LOCK, leader-kill partition-leader",
         "FENCED, client-pause lost-answers",
         "SEMAPHORE, members snapshots client-kill",
-        "LOCK, disk-stall peer-replies",
-        "LOCK, disk-stall-kill",
         "HOLDERS, leader-kill client-cut",
-        "HOLDERS, restore",
-        "READ_WRITE, snapshot-replies",
-        "LOCK, late-messages",
-        "REDIS_MIXED, permissions-restart",
-        // Not both at the same time: a renewal could then fail on each way to the leader, until the lease is over.
-        "FENCED, silent-nodes",
-        "FENCED, silent-clients",
-        "SEMAPHORE, idle-connections",
         "REDIS_MIXED, leader-kill partition-leader"
     })
     void every_rule_is_kept_and_every_fault_takes_effect(Workload workload, String nemeses)
             throws IOException, InterruptedException {
+        run(workload, nemeses);
+    }
+
+    /** Each of these faults also has a short test outside the harness, which the comments name. */
+    @ParameterizedTest
+    @Tag("nightly")
+    @CsvSource({
+        // BadDiskIT, SimulationTest
+        "LOCK, disk-stall peer-replies",
+        "LOCK, disk-stall-kill",
+        // BackupIT
+        "HOLDERS, restore",
+        // SnapshotCrashIT
+        "READ_WRITE, snapshot-replies",
+        // LateRequestsIT
+        "LOCK, late-messages",
+        // RestartedNodeIT
+        "REDIS_MIXED, permissions-restart",
+        // ChannelsIT, PeerConnectionsTest. Not both at the same time: a renewal could then fail on each way to the
+        // leader, until the lease is over.
+        "FENCED, silent-nodes",
+        "FENCED, silent-clients",
+        "SEMAPHORE, idle-connections"
+    })
+    void every_rule_is_kept_under_rarer_faults(Workload workload, String nemeses)
+            throws IOException, InterruptedException {
+        run(workload, nemeses);
+    }
+
+    private static void run(Workload workload, String nemeses) throws IOException, InterruptedException {
         long seed = Long.getLong("holdfast.seed", System.nanoTime());
         System.out.println("faults: -Dholdfast.seed=" + seed);
         long electionTimeout = Long.getLong("holdfast.election-timeout", 0);

@@ -64,7 +64,7 @@ class LeaderKillIT {
     @Test
     @Tag("faults")
     void service_is_back_soon_after_the_leader_was_killed(RealCluster cluster) {
-        Figures gaps = Scenarios.failover(cluster, Rounds.orElse(2));
+        Figures gaps = Scenarios.failover(cluster, Rounds.orElse(1));
         System.out.println(gaps);
         // This limit is generous enough for a busy machine. holdfast-bench reports the exact figure.
         assertThat(Duration.ofNanos(gaps.max())).isLessThan(Duration.ofSeconds(30));

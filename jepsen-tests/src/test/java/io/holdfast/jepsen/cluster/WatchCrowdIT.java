@@ -1,6 +1,6 @@
 package io.holdfast.jepsen.cluster;
 
-import io.holdfast.jepsen.process.JavaCommand;
+import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.support.CrowdRun;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ class WatchCrowdIT {
 
     @Test
     void each_watcher_receives_each_event_once_in_order_and_slow_watchers_are_disconnected() throws Exception {
-        try (RealCluster cluster = RealCluster.start(folder, 3, JavaCommand.likeThisJvm(), SMALL_BUFFER)) {
+        try (RealCluster cluster = RealCluster.start(folder, 3, ClassArchive.quickJava(), SMALL_BUFFER)) {
             var run = new CrowdRun(300, 20, 100, 200, Duration.ofSeconds(15));
             run.on(cluster).forEach(System.out::println);
         }

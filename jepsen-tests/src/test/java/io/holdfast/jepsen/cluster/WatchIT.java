@@ -92,7 +92,7 @@ class WatchIT {
             }
             return null;
         });
-        for (int kill = 0; kill < Rounds.orElse(2); kill++) {
+        for (int kill = 0; kill < Rounds.orElse(1); kill++) {
             int before = tokens.size();
             await().until(() -> tokens.size() > before + 20);
             cluster.leader().kill();

@@ -23,7 +23,6 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node loses its disk. */
@@ -57,10 +56,7 @@ class WipedDiskIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(
-            named = "holdfast.rounds",
-            matches = "\\d+",
-            disabledReason = "SnapshotCrashIT has a short one")
+    @Tag("nightly") // SnapshotCrashIT has a short form
     void a_wiped_node_rejoins_although_it_is_killed_twice_and_the_leader_changes_meanwhile(@TempDir Path folder)
             throws Exception {
         try (RealCluster cluster = RealCluster.start(

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -70,11 +71,13 @@ class SimulationTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_planted_fault_is_found(PlantedFault fault) {
         assertThat(found(fault, 1, false)).isNotEmpty();
     }
 
     @Test
+    @Tag("slow")
     void a_violation_is_reported_with_a_short_history() {
         List<String> story = found(PlantedFault.RELEASES_FOR_ANYBODY, 2, true);
 

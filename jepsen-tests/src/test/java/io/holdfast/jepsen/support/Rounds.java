@@ -4,8 +4,8 @@ package io.holdfast.jepsen.support;
 public final class Rounds {
     private Rounds() {}
 
-    /** {@return the system property {@code holdfast.rounds}, or a small default for the ordinary build} */
+    /** {@return the system property {@code holdfast.rounds}; without it a few, or five times as many in a nightly run} */
     public static int orElse(int few) {
-        return Integer.getInteger("holdfast.rounds", few);
+        return Integer.getInteger("holdfast.rounds", Boolean.getBoolean("holdfast.nightly") ? 5 * few : few);
     }
 }

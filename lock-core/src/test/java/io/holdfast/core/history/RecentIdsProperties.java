@@ -58,7 +58,8 @@ class RecentIdsProperties {
         stretches.forEach(this::apply);
 
         assertThat(ring.size()).isEqualTo(map.size());
-        assertThat(ring.all().mapToObj(this::row)).containsExactlyElementsOf(map.values());
+        // containsExactly needs quadratic time.
+        assertThat(ring.all().mapToObj(this::row).toList()).isEqualTo(List.copyOf(map.values()));
         for (long id = 0; id <= lastOrdinal + 1; id++) {
             long position = ring.find(id % 3, id);
             assertThat(position == 0 ? null : row(position)).isEqualTo(map.get(id));

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,6 +77,7 @@ class BackupFileTest {
     }
 
     @Test
+    @Tag("slow")
     void a_changed_byte_is_noticed_or_changes_nothing() throws IOException {
         byte[] whole = Files.readAllBytes(file);
         Map<String, String> content = contentOf(snapshot);

@@ -34,6 +34,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The memory of calls under way is limited, and is free again when they end (invariant I8). */
@@ -76,6 +77,7 @@ class CallMemoryTest {
     }
 
     @Test
+    @Tag("slow")
     void responses_that_a_client_does_not_read_stop_new_calls_but_no_renewal() {
         for (int i = 0; i < 200; i++) {
             var unused = door.locks().acquire(large("lock-" + i));

@@ -46,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class GrpcDoorTest {
@@ -192,6 +193,7 @@ class GrpcDoorTest {
     }
 
     @Test
+    @Tag("slow")
     void a_page_that_would_be_too_large_for_a_client_ends_early() {
         String padding = "x".repeat(500);
         for (int i = 0; i < 1_000; i++) {

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the requests that inspect locks and sessions, with a real lock table. */
@@ -90,6 +91,7 @@ class InspectTest {
     }
 
     @Test
+    @Tag("slow")
     void the_top_locks_are_those_with_most_waiters_the_longest_hold_and_most_expiries() {
         long minute = 60_000_000_000L;
         for (int i = 1; i <= 3; i++) {

@@ -28,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Watching through a real door on a real socket. */
@@ -138,6 +139,7 @@ class WatchEndpointTest {
     }
 
     @Test
+    @Tag("slow")
     void a_watcher_that_reads_nothing_is_disconnected_and_slows_nobody() {
         ManagedChannel narrow = NettyChannelBuilder.forAddress("127.0.0.1", door.door.port())
                 .usePlaintext()

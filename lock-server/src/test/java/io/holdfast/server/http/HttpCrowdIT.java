@@ -11,10 +11,11 @@ class HttpCrowdIT {
     Path folder;
 
     @Test
-    void a_thousand_waiting_clients_and_event_streams_need_no_threads_and_are_all_served() throws Exception {
-        int waiters = 1_000;
-        int streams = 200;
-        int requests = 200;
+    void many_waiting_clients_and_event_streams_need_no_threads_and_are_all_served() throws Exception {
+        boolean isNightly = Boolean.getBoolean("holdfast.nightly");
+        int waiters = isNightly ? 1_000 : 200;
+        int streams = isNightly ? 200 : 80;
+        int requests = isNightly ? 200 : 50;
         try (HttpNode node = new HttpNode(folder)) {
             HttpCrowd.Result result = new HttpCrowd(node.site(), waiters, streams, requests).run();
             System.out.println(result);

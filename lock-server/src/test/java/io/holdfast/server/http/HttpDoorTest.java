@@ -36,6 +36,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -416,6 +417,7 @@ class HttpDoorTest {
     }
 
     @Test
+    @Tag("slow")
     void the_next_request_starts_only_when_the_client_has_read_the_previous_answer() throws Exception {
         holdLargeValues(8);
         int commands = grpc.store.commandCount();

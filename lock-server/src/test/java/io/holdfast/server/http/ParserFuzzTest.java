@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,8 +27,10 @@ import org.junit.jupiter.api.io.TempDir;
  * Damages valid inputs of the parsers that this project has written. Each must accept the input, or throw the exception that its
  * documentation names. The system property {@code holdfast.fuzz} sets the number of inputs for each parser.
  */
+@Tag("slow")
 class ParserFuzzTest {
-    private static final int INPUTS = Integer.getInteger("holdfast.fuzz", 5_000);
+    private static final int INPUTS =
+            Integer.getInteger("holdfast.fuzz", Boolean.getBoolean("holdfast.nightly") ? 50_000 : 2_000);
     private static final int MAX_STEPS = 1_000;
 
     /** Pieces with a meaning in at least one of the formats, separated by spaces. */

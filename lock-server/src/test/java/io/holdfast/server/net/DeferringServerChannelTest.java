@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Uses a real Netty server that sends back what it receives. */
@@ -122,6 +123,7 @@ class DeferringServerChannelTest {
     }
 
     @Test
+    @Tag("slow")
     void a_connection_that_has_sent_a_byte_has_no_time_limit() throws IOException {
         listen(Duration.ofSeconds(5));
         Socket active = assertEchoes(connect());

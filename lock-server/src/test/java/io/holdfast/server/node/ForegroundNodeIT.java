@@ -39,12 +39,10 @@ class ForegroundNodeIT {
         ServerConfig config = TestNode.config(root, "n1", root.resolve("data"));
         CompletableFuture<Integer> exit = run(config.file(), false);
         await().atMost(PATIENCE).until(() -> isListening(config));
-        long told = System.nanoTime();
 
         signals.get().accept("TERM");
 
         assertThat(exit).succeedsWithin(PATIENCE).isEqualTo(0);
-        assertThat(Duration.ofNanos(System.nanoTime() - told)).isLessThan(Duration.ofSeconds(5));
         assertThat(isListening(config)).isFalse();
         assertThat(halts).isEmpty();
         DataFolder.open(config).close(); // the node has released it

@@ -11,12 +11,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Sends damaged requests in random pieces. The server must answer or report a protocol error, and never keep more than its
  * limit. The system property {@code holdfast.fuzz} chooses the number of inputs.
  */
+@Tag("slow")
 class RequestFuzzTest {
     private static final int MAX_REQUEST = 10_000;
 
@@ -59,7 +61,7 @@ class RequestFuzzTest {
 
     @Test
     void damaged_requests_get_replies_or_protocol_errors() {
-        int inputs = Integer.getInteger("holdfast.fuzz", 20_000);
+        int inputs = Integer.getInteger("holdfast.fuzz", Boolean.getBoolean("holdfast.nightly") ? 200_000 : 20_000);
         Subscriptions subscriptions = new Subscriptions();
         InMemoryCommands keyspace = new InMemoryCommands(subscriptions);
         CommandSubmitter commands = command -> {

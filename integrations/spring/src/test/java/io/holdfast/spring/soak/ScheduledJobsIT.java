@@ -22,12 +22,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Ten jobs in three applications, which are killed and frozen at random while the cluster loses its leader again and again.
  *
- * <p>{@code -Dsoak.duration=PT5M} runs it for longer.
+ * <p>{@code -Dsoak.duration=PT5M} runs it for longer. {@code -Dholdfast.seed=N} repeats the choice of faults.
  */
 @Tag("faults")
 class ScheduledJobsIT {
     private static final Logger LOG = LoggerFactory.getLogger(ScheduledJobsIT.class);
-    private static final Duration DURATION = Duration.parse(System.getProperty("soak.duration", "PT30S"));
+    private static final Duration DURATION = Duration.parse(
+            System.getProperty("soak.duration", Boolean.getBoolean("holdfast.nightly") ? "PT5M" : "PT15S"));
     private static final int APPLICATIONS = 3;
 
     /** Together with a run of a job, shorter than {@code lockAtMostFor}, which is 15 s. */
@@ -82,7 +83,9 @@ class ScheduledJobsIT {
 
     @Test
     void no_job_runs_twice_at_a_time() throws InterruptedException {
-        Random random = new Random();
+        long seed = Long.getLong("holdfast.seed", System.nanoTime());
+        LOG.warn("Faults: -Dholdfast.seed={}", seed);
+        Random random = new Random(seed);
         Duration leaderInterval = Duration.ofSeconds(Math.min(60, DURATION.toSeconds() / 2));
         int kills = 0;
         int freezes = 0;
@@ -94,15 +97,18 @@ class ScheduledJobsIT {
             while (System.nanoTime() - start < DURATION.toNanos()) {
                 Thread.sleep(random.nextInt(2_000, 5_000));
                 int victim = random.nextInt(APPLICATIONS);
+                // Each round makes the same choices, whatever the speed of the applications.
+                boolean isKill = random.nextBoolean();
+                int frozenMillis = random.nextInt(MOST_FROZEN_MILLIS);
                 if (!runs.hasBegun(victim, startNanos[victim])) {
                     // It is still starting, which takes long on a busy machine.
-                } else if (random.nextBoolean()) {
+                } else if (isKill) {
                     kill(victim);
                     start(victim);
                     kills++;
                 } else {
                     applications.get(victim).freeze();
-                    Thread.sleep(random.nextInt(MOST_FROZEN_MILLIS));
+                    Thread.sleep(frozenMillis);
                     applications.get(victim).wake();
                     freezes++;
                 }
@@ -131,7 +137,7 @@ class ScheduledJobsIT {
                 leaders,
                 runs.overlaps().size(),
                 runs.intervalsByRuns());
-        assertThat(runs.overlaps()).isEmpty();
+        assertThat(runs.overlaps()).as("-Dholdfast.seed=%d", seed).isEmpty();
     }
 
     /** Shows that the test above finds jobs that run twice. */

@@ -15,12 +15,14 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.lifecycle.AfterProperty;
 import org.apache.ratis.util.FileUtils;
 
 /** Checks random logs with missing parts and changed bytes. */
+@Tag("slow")
 class LogCheckProperties {
     private final Path folder;
 

@@ -64,6 +64,7 @@ class LogCheckTest {
     }
 
     @Test
+    @Tag("slow")
     void an_incomplete_last_record_at_the_end_of_the_file_is_removed() throws IOException {
         Segment whole = segment(3, 0, 100, 200, 1500);
         for (int length = whole.lastRecord(); length < whole.end(); length++) {
@@ -110,14 +111,14 @@ class LogCheckTest {
     }
 
     @Test
-    @Tag("faults")
+    @Tag("slow")
     void a_changed_byte_in_the_last_record_is_damage() throws IOException {
         assertEachChangedByteIsDetected(segment(3, 0, 100, 900));
     }
 
     /** If a record has a single byte in a sector and this byte becomes zero, it looks like a missing sector. */
     @Test
-    @Tag("faults")
+    @Tag("slow")
     void a_changed_byte_is_damage_even_if_it_is_the_only_one_in_its_sector() throws IOException {
         int first = sizeToEndAt(511, 8, 0);
         int second = sizeToEndAt(1537, 511, 1);
@@ -191,6 +192,7 @@ class LogCheckTest {
     }
 
     @Test
+    @Tag("slow")
     void a_changed_byte_before_the_last_record_is_damage() throws IOException {
         Segment closed = segment(3, 0, 300);
         Segment open = segment(3, 1, 300, 301, 1);

@@ -38,11 +38,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A client whose connections are dead but not closed, with real sockets. */
-class ChannelsTest {
+class ChannelsIT {
     private static final int NODES = 3;
 
     private final AtomicInteger renewals = new AtomicInteger();
-    private final FakeCluster locks = new FakeCluster("ChannelsTest");
+    private final FakeCluster locks = new FakeCluster("ChannelsIT");
     private final List<DeadConnections> nodes = new ArrayList<>();
     private Server server;
     private HoldfastClient client;
