@@ -9,6 +9,7 @@ import io.holdfast.core.history.HistoryView;
 import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.StoreImage;
+import io.holdfast.core.keyspace.CommandLevels;
 import io.holdfast.core.keyspace.EntryBudget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
@@ -49,6 +50,7 @@ public final class LockTable {
     private final Requests requests;
     private final LockHistory lockHistory;
     private final DeadlockDetector deadlocks;
+    private final CommandLevels commandLevels;
 
     /**
      * Creates the empty table of a new cluster.
@@ -77,6 +79,7 @@ public final class LockTable {
         deadlocks = new DeadlockDetector(state);
         requests = new Requests(state, grants, leases, requestHistory, deadlocks);
         lockHistory = new LockHistory(state);
+        commandLevels = new CommandLevels(types);
         Map<String, KeyspaceType.Loader> loaders = new TreeMap<>();
         for (KeyspaceType type : types) {
             loaders.put(type.id(), type.loader(new KeyspaceHolds(type.id(), state, grants, leases)));
@@ -139,8 +142,9 @@ public final class LockTable {
     }
 
     private Outcome run(Command command, EntryBudget budget) {
-        if (command.featureLevel() > state.featureLevel()) {
-            return new Outcome.FeatureLevelTooLow(command.featureLevel(), state.featureLevel());
+        int needed = commandLevels.of(command);
+        if (needed > state.featureLevel()) {
+            return new Outcome.FeatureLevelTooLow(needed, state.featureLevel());
         }
         return switch (command) {
             case Command.Once once -> requests.run(once);
@@ -155,6 +159,11 @@ public final class LockTable {
             case Command.OnKeyspace on ->
                 budget.execute(keyspaceOf(on), state.featureLevel(), state.clockNanos(), on.command());
         };
+    }
+
+    /** {@return the feature level that each command needs in this table} */
+    public CommandLevels commandLevels() {
+        return commandLevels;
     }
 
     private HostedKeyspace keyspaceOf(Command.OnKeyspace on) {

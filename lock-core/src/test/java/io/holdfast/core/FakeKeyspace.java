@@ -6,10 +6,11 @@ import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -32,6 +33,11 @@ final class FakeKeyspace implements HostedKeyspace {
         @Override
         public String id() {
             return "fake";
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.KEYSPACES;
         }
 
         @Override
@@ -64,8 +70,8 @@ final class FakeKeyspace implements HostedKeyspace {
     }
 
     @Override
-    public Outcome.KeyspaceReply execute(long leaseTimeNanos, String command, Budget budget) {
-        String[] words = command.split(" ", -1);
+    public Outcome.KeyspaceReply execute(long leaseTimeNanos, Bytes command, Budget budget) {
+        String[] words = command.latin1().split(" ", -1);
         LockName name = new LockName(words[1]);
         String reply = switch (words[0]) {
             case "set" ->
@@ -86,7 +92,7 @@ final class FakeKeyspace implements HostedKeyspace {
                 yield existed ? "deleted" : "missing";
             }
         };
-        return new Outcome.KeyspaceReply(reply, List.of());
+        return new Outcome.KeyspaceReply(new Bytes(reply));
     }
 
     private static long at(long leaseTimeNanos, String millis) {

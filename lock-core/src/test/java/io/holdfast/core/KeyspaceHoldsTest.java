@@ -7,6 +7,7 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.image.ImageKey;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -36,7 +37,9 @@ class KeyspaceHoldsTest {
     }
 
     private static String run(TestStore store, String command) {
-        return ((Outcome.KeyspaceReply) store.run(new Command.OnKeyspace("fake", command))).reply();
+        return ((Outcome.KeyspaceReply) store.run(new Command.OnKeyspace("fake", new Bytes(command))))
+                .reply()
+                .latin1();
     }
 
     private long set(String arguments) {
@@ -159,7 +162,7 @@ class KeyspaceHoldsTest {
         old.run(new Command.RaiseFeatureLevel(FeatureLevel.KEYSPACES - 1));
         String before = old.table.digest();
 
-        assertThat(old.run(new Command.OnKeyspace("fake", "set a b")))
+        assertThat(old.run(new Command.OnKeyspace("fake", new Bytes("set a b"))))
                 .isEqualTo(new Outcome.FeatureLevelTooLow(FeatureLevel.KEYSPACES, FeatureLevel.KEYSPACES - 1));
         assertThat(old.table.digest()).isEqualTo(before);
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limit;
@@ -168,7 +169,7 @@ class MemoryLimitTest {
         mixed.run(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
 
         for (int i = 0; i < 500; i++) {
-            mixed.run(new Command.OnKeyspace(FakeKeyspace.TYPE.id(), "set key" + i + " A"));
+            mixed.run(new Command.OnKeyspace(FakeKeyspace.TYPE.id(), new Bytes("set key" + i + " A")));
         }
 
         assertThat(mixed.tries("new", "A", TTL).answer).isEqualTo(FULL);

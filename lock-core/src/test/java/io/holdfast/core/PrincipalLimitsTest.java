@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
@@ -162,14 +163,16 @@ class PrincipalLimitsTest {
         assertThat(set("b")).startsWith("token");
         assertThat(set("c")).isEqualTo("at most 2 locks of one principal");
 
-        store.run(new Command.OnKeyspace("fake", "delete b"));
+        store.run(new Command.OnKeyspace("fake", new Bytes("delete b")));
         assertThat(set("c")).startsWith("token");
         assertThat(acquire("shop", "d", "D")).isEqualTo(FULL);
     }
 
     private String set(String name) {
-        return ((Outcome.KeyspaceReply) store.run(new Command.OnKeyspace("fake", "set-as " + name + " redis shop")))
-                .reply();
+        return ((Outcome.KeyspaceReply)
+                        store.run(new Command.OnKeyspace("fake", new Bytes("set-as " + name + " redis shop"))))
+                .reply()
+                .latin1();
     }
 
     @Test

@@ -19,12 +19,11 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A cluster of real node processes on this machine. Node i has port + i for clients, port + 10 + i for Raft, port + 20 + i for Redis clients and port + 30 + i for browsers and HTTP clients. */
+/** A cluster of real node processes on this machine. Node i has port + i for clients, port + 10 + i for Raft, port + 30 + i for browsers and HTTP clients, and a port for each front door. */
 public final class LocalCluster {
     private static final Shape DEFAULT = new Shape(3, 7400);
     private static final int MAX_NODES = 9;
     private static final int RAFT_OFFSET = 10;
-    private static final int REDIS_OFFSET = 20;
     private static final int HTTP_OFFSET = 30;
     private static final int HIGHEST_PORT = 65_535 - 39; // ports up to port + 39 are reserved for the nodes
     private static final int TAIL_LINES = 20;
@@ -128,7 +127,6 @@ public final class LocalCluster {
                         "n" + i,
                         shape.port() + i,
                         shape.port() + RAFT_OFFSET + i,
-                        shape.port() + REDIS_OFFSET + i,
                         shape.port() + HTTP_OFFSET + i))
                 .toList();
     }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.cli.process.Executables;
 import io.holdfast.cli.process.JavaProcess;
 import io.holdfast.server.config.ConfigText;
+import io.holdfast.server.config.Doors;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import java.io.File;
@@ -18,7 +19,9 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -29,10 +32,9 @@ import java.util.stream.Stream;
  * @param id the id of the node
  * @param clientPort the port for clients
  * @param raftPort the port for other nodes
- * @param redisPort the port for Redis clients
  * @param httpPort the port for browsers and HTTP clients
  */
-record LocalNode(Path folder, String id, int clientPort, int raftPort, int redisPort, int httpPort) {
+record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpPort) {
     private static final String HOST = "127.0.0.1";
 
     /** The launcher sets it, so that these nodes run with the same options as 'holdfast server'. */
@@ -108,11 +110,18 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int redis
 
     /** {@return a port of this node that another program uses} */
     Optional<Integer> portInUse() {
-        // Earlier versions made nodes without ports for Redis and HTTP clients.
+        // Earlier versions made nodes without ports for HTTP clients and front doors.
         Stream<Integer> ports = Files.exists(config())
                 ? Stream.of(clientPort, raftPort)
-                : Stream.of(clientPort, raftPort, redisPort, httpPort);
+                : Stream.concat(Stream.of(clientPort, raftPort), otherPorts().values().stream());
         return ports.filter(port -> !isFree(port)).findFirst();
+    }
+
+    /** {@return the ports for HTTP clients and for the front doors, by their name under {@code bind}} */
+    private Map<String, Integer> otherPorts() {
+        Map<String, Integer> ports = new LinkedHashMap<>(Map.of("http", httpPort));
+        Doors.ALL.forEach(door -> ports.put(door.name(), clientPort + door.portOffset()));
+        return ports;
     }
 
     private static boolean isFree(int port) {
@@ -144,10 +153,9 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int redis
                     .map(it ->
                             new MemberConfig(it.id, new HostPort(HOST, it.clientPort), new HostPort(HOST, it.raftPort)))
                     .toList();
-            Files.writeString(
-                    config(),
-                    ConfigText.of("local", id, Path.of("data"), members) + "bind:\n  http: '" + HOST + ":" + httpPort
-                            + "'\n  redis: '" + HOST + ":" + redisPort + "'\n");
+            StringBuilder text = new StringBuilder(ConfigText.of("local", id, Path.of("data"), members) + "bind:\n");
+            otherPorts().forEach((name, port) -> text.append("  " + name + ": '" + HOST + ":" + port + "'\n"));
+            Files.writeString(config(), text);
         }
         List<String> session = Executables.ownSession()
                 .or(() -> Executables.find("nohup").map(nohup -> List.of(nohup.toString())))

@@ -6,13 +6,11 @@ import io.holdfast.core.keyspace.Budget;
 import io.holdfast.redis.keyspace.Keyspace;
 import io.holdfast.redis.keyspace.KeyspaceLimits;
 import io.holdfast.redis.server.InMemoryCommands;
-import io.holdfast.redis.server.RedisDoor;
 import io.holdfast.redis.server.Subscriptions;
+import io.holdfast.redis.server.TestServer;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -115,10 +113,7 @@ class RedisComparisonIT {
         Subscriptions subscriptions = new Subscriptions();
         InMemoryCommands commands = new InMemoryCommands(subscriptions);
         try (RealRedis redis = RealRedis.start(folder);
-                RedisDoor door = RedisDoor.start(
-                        RedisDoor.Options.at(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
-                        client -> commands,
-                        subscriptions)) {
+                TestServer door = new TestServer(1 << 20, commands, subscriptions)) {
             for (int seed = 0; seed < 150 && differences.size() < 10; seed++) {
                 RandomCommands random = new RandomCommands(seed, scripts);
                 Random choice = new Random(seed);

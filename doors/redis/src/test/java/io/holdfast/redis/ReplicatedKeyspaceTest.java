@@ -8,6 +8,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
@@ -152,8 +153,9 @@ class ReplicatedKeyspaceTest {
     @Test
     void a_malformed_command_gets_an_error_and_stops_no_node() {
         for (String command : List.of("", "7:get", "x", "3:get2:", "-1:a")) {
-            Outcome.KeyspaceReply reply = (Outcome.KeyspaceReply) run(new Command.OnKeyspace("redis", command));
-            assertThat(reply.reply()).as(command).startsWith("-ERR internal error");
+            Outcome.KeyspaceReply reply =
+                    (Outcome.KeyspaceReply) run(new Command.OnKeyspace("redis", new Bytes(command)));
+            assertThat(reply.reply().latin1()).as(command).startsWith("-ERR internal error");
         }
     }
 

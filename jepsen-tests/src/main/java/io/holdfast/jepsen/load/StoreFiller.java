@@ -215,6 +215,6 @@ public final class StoreFiller {
 
     private String redis(String... words) {
         return RedisLine.send(
-                leader.listens().redisAddress(), List.of(List.of("AUTH", HarnessToken.VALUE), List.of(words)));
+                leader.listens().doorAddress("redis"), List.of(List.of("AUTH", HarnessToken.VALUE), List.of(words)));
     }
 }

@@ -155,7 +155,7 @@ public final class PermissionFaults {
             List<List<String>> commands = Stream.concat(
                             token.stream().map(it -> List.of("AUTH", it)), Stream.of(List.of("EXISTS", "intruder")))
                     .toList();
-            if (RedisLine.send(node.listens().redisAddress(), commands).startsWith(":")) {
+            if (RedisLine.send(node.listens().doorAddress("redis"), commands).startsWith(":")) {
                 wasServed("a Redis command");
             }
             LockSupport.parkNanos(PAUSE.toNanos());

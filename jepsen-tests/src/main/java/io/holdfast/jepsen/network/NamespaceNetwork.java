@@ -17,7 +17,6 @@ import java.util.stream.Stream;
 public final class NamespaceNetwork implements Network {
     private static final int CLIENT_PORT = 7_401;
     private static final int RAFT_PORT = 7_411;
-    private static final int REDIS_PORT = 7_421;
     private static final int FIRST_HOST = 10;
     private static final Pattern DROPPED = Pattern.compile("(?m)^ *(\\d+) +\\d+ +DROP .* ([0-9.]+) +0\\.0\\.0\\.0/0");
 
@@ -48,7 +47,8 @@ public final class NamespaceNetwork implements Network {
     @Override
     public Site site(String node) {
         NetworkHost host = host(node);
-        NodeAddress address = new NodeAddress(node, address(node), CLIENT_PORT, RAFT_PORT, REDIS_PORT);
+        NodeAddress address =
+                NodeAddress.of(node, address(node), CLIENT_PORT, RAFT_PORT, door -> CLIENT_PORT + door.portOffset());
         return new Site(host, address, address);
     }
 

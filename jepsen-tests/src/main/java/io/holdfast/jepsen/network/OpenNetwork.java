@@ -5,7 +5,7 @@ public final class OpenNetwork implements Network {
     @Override
     public Site site(String node) {
         var ports = FreePorts.free(3);
-        return Site.plain(new NodeAddress(node, ports.get(0), ports.get(1), ports.get(2)));
+        return Site.plain(NodeAddress.of(node, "127.0.0.1", ports.get(0), ports.get(1), door -> ports.get(2)));
     }
 
     @Override

@@ -1,8 +1,12 @@
 package io.holdfast.jepsen.network;
 
+import io.holdfast.server.config.Doors;
 import java.net.Socket;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
@@ -28,15 +32,16 @@ public final class ProxyNetwork implements Network {
 
     @Override
     public Site site(String node) {
-        List<Integer> ports = FreePorts.free(6);
-        NodeAddress listens = new NodeAddress(node, ports.get(0), ports.get(1), ports.get(2));
-        NodeAddress reached = new NodeAddress(node, ports.get(3), ports.get(4), ports.get(5));
-        List<Proxy> before = proxies.put(
-                node,
-                List.of(
-                        proxy(node, reached.clientPort(), listens.clientPort(), Connection::new),
-                        proxy(node, reached.redisPort(), listens.redisPort(), Connection::new),
-                        proxy(node, reached.raftPort(), listens.raftPort(), new RaftProtocol())));
+        Iterator<Integer> ports = FreePorts.free(2 * (2 + Doors.ALL.size())).iterator();
+        NodeAddress listens = NodeAddress.of(node, "127.0.0.1", ports.next(), ports.next(), door -> ports.next());
+        NodeAddress reached = NodeAddress.of(node, "127.0.0.1", ports.next(), ports.next(), door -> ports.next());
+        List<Proxy> all = new ArrayList<>();
+        all.add(proxy(node, reached.clientPort(), listens.clientPort(), Connection::new));
+        all.add(proxy(node, reached.raftPort(), listens.raftPort(), new RaftProtocol()));
+        reached.doorPorts()
+                .forEach((door, port) -> all.add(proxy(
+                        node, port, Objects.requireNonNull(listens.doorPorts().get(door)), Connection::new)));
+        List<Proxy> before = proxies.put(node, all);
         if (before != null) {
             before.forEach(Proxy::close);
         }

@@ -126,7 +126,12 @@ public final class RealCluster implements AutoCloseable {
         all.forEach(node -> config.append("  - id: " + node.id() + "\n    client: " + node.endpoint() + "\n    raft: "
                 + node.raftAddress() + "\n"));
         config.append("bind:\n  client: " + site.listens().endpoint() + "\n  raft: "
-                + site.listens().raftAddress() + "\n  redis: " + site.listens().redisAddress() + "\n");
+                + site.listens().raftAddress() + "\n");
+        site.listens()
+                .doorPorts()
+                .keySet()
+                .forEach(door ->
+                        config.append("  " + door + ": " + site.listens().doorAddress(door) + "\n"));
         if (!site.listens().host().equals("127.0.0.1")) {
             config.append("tls:\n  raft: insecure\n"); // only this machine reaches its network namespaces
         }
@@ -181,9 +186,9 @@ public final class RealCluster implements AutoCloseable {
         return nodes.stream().map(node -> node.address().endpoint()).collect(Collectors.joining(","));
     }
 
-    /** {@return the addresses for Redis clients} */
-    public List<String> redisAddresses() {
-        return nodes.stream().map(node -> node.address().redisAddress()).toList();
+    /** {@return the addresses for the clients of a front door} */
+    public List<String> doorAddresses(String door) {
+        return nodes.stream().map(node -> node.address().doorAddress(door)).toList();
     }
 
     /** {@return the leader; waits until there is one that is ready} */

@@ -168,7 +168,7 @@ public final class FaultRun {
                             java,
                             hosts,
                             endpoints(cluster),
-                            cluster.redisAddresses(),
+                            cluster.doorAddresses("redis"),
                             resources::address,
                             origin);
                     ServiceProbe probe = new ServiceProbe("probe", new ClientCaller(operator), PROBE_PAUSE)) {

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -102,6 +103,7 @@ class NodeProcessIT {
     }
 
     private NodeProcess node(String script) {
-        return new NodeProcess(Site.plain(new NodeAddress("n1", 1, 2, 3)), folder, List.of("sh", "-c", script));
+        return new NodeProcess(
+                Site.plain(new NodeAddress("n1", "127.0.0.1", 1, 2, Map.of())), folder, List.of("sh", "-c", script));
     }
 }

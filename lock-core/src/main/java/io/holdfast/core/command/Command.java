@@ -1,6 +1,7 @@
 package io.holdfast.core.command;
 
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
@@ -39,7 +40,7 @@ public sealed interface Command {
             case RenewSessions it -> 1;
             case RaiseFeatureLevel it -> 1;
             case SetLimit it -> it.limit.featureLevel();
-            case OnKeyspace it -> FeatureLevel.KEYSPACES;
+            case OnKeyspace it -> FeatureLevel.KEYSPACES; // its keyspace can need more: KeyspaceType.featureLevel
         };
     }
 
@@ -447,13 +448,12 @@ public sealed interface Command {
      * Executes a command of another protocol on its keyspace. Has one effect each time that it is applied, so a client must not repeat it if the outcome is unknown.
      *
      * @param keyspace the id of the keyspace
-     * @param command the command as the keyspace encodes it, with one byte in each character
+     * @param command the command as the keyspace encodes it
      */
-    record OnKeyspace(String keyspace, String command) implements Command {
-        /** Refuses an invalid id, and characters that are not one byte. */
+    record OnKeyspace(String keyspace, Bytes command) implements Command {
+        /** Refuses an invalid id. */
         public OnKeyspace {
             RecordChecks.keyspace(keyspace);
-            RecordChecks.bytes(command, "command");
         }
     }
 }

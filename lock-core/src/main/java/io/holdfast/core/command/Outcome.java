@@ -1,5 +1,6 @@
 package io.holdfast.core.command;
 
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.Limit;
@@ -216,12 +217,18 @@ public sealed interface Outcome {
     /**
      * A keyspace has executed the command. Refusals of its protocol are replies too.
      *
-     * @param reply the reply for the client as the keyspace encodes it, with one byte in each character
+     * @param reply the reply for the client as the keyspace encodes it
      * @param messages messages for subscribers on every node, encoded in the same way
+     * @param isOverLimit whether the reply is a refusal because of a limit of the cluster, for metrics
      */
-    record KeyspaceReply(String reply, List<String> messages) implements Outcome {
+    record KeyspaceReply(Bytes reply, List<Bytes> messages, boolean isOverLimit) implements Outcome {
         public KeyspaceReply {
             messages = List.copyOf(messages);
+        }
+
+        /** Creates a reply without messages. */
+        public KeyspaceReply(Bytes reply) {
+            this(reply, List.of(), false);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.holdfast.core.keyspace;
 
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 
 /**
@@ -39,7 +40,7 @@ public final class EntryBudget {
      * @param command the encoded command
      * @return the reply of the keyspace, or {@link Outcome.Deferred}
      */
-    public Outcome execute(HostedKeyspace keyspace, int featureLevel, long leaseTimeNanos, String command) {
+    public Outcome execute(HostedKeyspace keyspace, int featureLevel, long leaseTimeNanos, Bytes command) {
         boolean isStrict = featureLevel >= FeatureLevel.BUDGETS;
         if (isStrict && (work >= MAX_WORK || output >= MAX_OUTPUT)) {
             return new Outcome.Deferred();
@@ -49,7 +50,7 @@ public final class EntryBudget {
         work += budget.work();
         // The real size, so that the limit of the entry also holds for a keyspace that charges too little.
         output += reply.reply().length();
-        for (String message : reply.messages()) {
+        for (Bytes message : reply.messages()) {
             output += BYTES_PER_MESSAGE + message.length();
         }
         return reply;

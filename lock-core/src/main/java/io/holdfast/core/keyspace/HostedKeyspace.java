@@ -1,6 +1,7 @@
 package io.holdfast.core.keyspace;
 
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.LockName;
 import java.util.Map;
 import java.util.Optional;
@@ -10,7 +11,7 @@ import java.util.SortedMap;
 /**
  * Keys that clients of another protocol see, as part of the replicated state. A pure function of its commands, like the lock table.
  *
- * <p>Commands, replies, record ids and record contents are bytes. Each is a string with one character per byte, because strings can be compared and cannot change.
+ * <p>Record ids and record contents are bytes. Each is a string with one character per byte, because strings can be compared and cannot change.
  */
 public interface HostedKeyspace {
     /**
@@ -22,7 +23,7 @@ public interface HostedKeyspace {
      * @return the encoded reply and messages; an error of the protocol if the budget does not suffice, and nothing has
      *     changed then
      */
-    Outcome.KeyspaceReply execute(long leaseTimeNanos, String command, Budget budget);
+    Outcome.KeyspaceReply execute(long leaseTimeNanos, Bytes command, Budget budget);
 
     /**
      * Tells whether a command looks like the renewal or release of a lock by its holder. Such commands have priority
@@ -31,7 +32,7 @@ public interface HostedKeyspace {
      * @param command the encoded command
      * @return whether it does
      */
-    default boolean isFromHolder(String command) {
+    default boolean isFromHolder(Bytes command) {
         return false;
     }
 

@@ -6,6 +6,12 @@ public interface KeyspaceType {
     String id();
 
     /**
+     * {@return the feature level that the commands of this keyspace need} A new keyspace needs a new level, because a
+     * node that does not know the keyspace stops at its first command.
+     */
+    int featureLevel();
+
+    /**
      * Starts to create a keyspace, from the records of a snapshot or without any.
      *
      * @param locks the lock table. Must not be called before the first command

@@ -12,6 +12,8 @@ import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.ChangeAccessRequest;
@@ -35,6 +37,11 @@ public final class AccessKeyspace implements HostedKeyspace {
         @Override
         public String id() {
             return "access";
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.KEYSPACES;
         }
 
         @Override
@@ -117,8 +124,8 @@ public final class AccessKeyspace implements HostedKeyspace {
      * @param wallTimeMillis the time of day, in ms since 1970
      * @param secret a random secret in hexadecimal digits, by which nodes recognize each other; the first one stays
      */
-    public static String encode(ChangeAccessRequest change, long wallTimeMillis, String secret) {
-        return wallTimeMillis + " " + secret + " " + text(change.toByteString());
+    public static Bytes encode(ChangeAccessRequest change, long wallTimeMillis, String secret) {
+        return new Bytes(wallTimeMillis + " " + secret + " " + text(change.toByteString()));
     }
 
     /** {@return whether a command changes the permissions} */
@@ -128,7 +135,7 @@ public final class AccessKeyspace implements HostedKeyspace {
 
     /** {@return the reason and the message of a refusal; empty if the change was made} */
     public static Optional<Map.Entry<ErrorReason, String>> refusal(Outcome.KeyspaceReply reply) {
-        String text = reply.reply();
+        String text = reply.reply().latin1();
         int space = text.indexOf(' ');
         return text.isEmpty()
                 ? Optional.empty()
@@ -150,7 +157,7 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     @Override
-    public Outcome.KeyspaceReply execute(long leaseTimeNanos, String command, Budget budget) {
+    public Outcome.KeyspaceReply execute(long leaseTimeNanos, Bytes command, Budget budget) {
         // A change builds the whole policy again. The limits on principals bound that work, and the charge never
         // exceeds the budget, because an administrator must always be able to withdraw a token.
         long elements = 0;
@@ -158,7 +165,7 @@ public final class AccessKeyspace implements HostedKeyspace {
             elements += 1L + principal.getTokensCount() + principal.getPermissionsCount();
         }
         budget.chargeWork(Math.min(WORK_PER_ELEMENT * elements, Budget.MAX_WORK));
-        String[] parts = command.split(" ", 3);
+        String[] parts = command.latin1().split(" ", 3);
         ChangeAccessRequest change;
         try {
             change = ChangeAccessRequest.parseFrom(parts[2].getBytes(ISO_8859_1));
@@ -179,7 +186,7 @@ public final class AccessKeyspace implements HostedKeyspace {
             dirty.add(SETTINGS);
             policy = newPolicy();
         }
-        return new Outcome.KeyspaceReply(refusal, List.of());
+        return new Outcome.KeyspaceReply(Bytes.replacingInvalid(refusal));
     }
 
     private String setPermissions(ChangeAccessRequest.SetPermissions request) {

@@ -56,7 +56,7 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
      * Checks a permission.
      *
      * @param wanted the permission
-     * @param prefix the name of a lock, or the beginning of the names of several; empty for all locks
+     * @param prefix the name of a lock, or a name prefix; empty for all locks
      */
     public boolean can(Permission wanted, String prefix) {
         for (AccessRule rule : rules) {
@@ -77,7 +77,7 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
         return can(Permission.ADMIN, "");
     }
 
-    /** {@return the beginnings of the names of all locks for which the caller has a permission} */
+    /** {@return the name prefixes of all locks for which the caller has a permission} */
     public List<String> prefixes(Permission wanted) {
         return rules.stream()
                 .filter(rule -> includes(rule.getPermission(), wanted))

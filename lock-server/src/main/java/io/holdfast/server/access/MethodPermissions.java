@@ -29,14 +29,29 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The permission that each method of the API needs. {@code docs/security.md} contains the same table, which a test compares. */
 public final class MethodPermissions {
     private static final Map<String, Rule> RULES = new HashMap<>();
-    private static final Pattern UNLIMITED = Pattern.compile("(Renew|Release|GiveUp|Close|KeepAlive|CarryCalls).*");
+
+    /** The methods that are not rate-limited, because a client keeps or returns a lock with them. */
+    private static final Set<String> UNLIMITED = Stream.of(
+                    LockServiceGrpc.getRenewMethod(),
+                    LockServiceGrpc.getReleaseMethod(),
+                    LockServiceGrpc.getReleaseAllMethod(),
+                    LockServiceGrpc.getGiveUpMethod(),
+                    LockServiceGrpc.getGiveUpAllMethod(),
+                    SessionServiceGrpc.getRenewSessionsMethod(),
+                    SessionServiceGrpc.getRenewLeasesMethod(),
+                    SessionServiceGrpc.getKeepAliveMethod(),
+                    SessionServiceGrpc.getCloseSessionMethod(),
+                    CallServiceGrpc.getCarryCallsMethod()) // its calls are counted one by one
+            .map(MethodDescriptor::getFullMethodName)
+            .collect(Collectors.toUnmodifiableSet());
 
     /** A method between nodes, which is not in the table. */
     private static final Rule UNKNOWN = new Rule(ADMIN, request -> List.of(""));
@@ -121,9 +136,9 @@ public final class MethodPermissions {
         RULES.put(method.getFullMethodName(), new Rule(permission, (Function<Object, Collection<String>>) names));
     }
 
-    /** {@return whether a client can send only some requests of this kind in a second: not if it keeps or returns a lock with them} */
+    /** {@return whether the method is rate-limited} */
     public static boolean isLimited(MethodDescriptor<?, ?> method) {
-        return !UNLIMITED.matcher(String.valueOf(method.getBareMethodName())).matches();
+        return !UNLIMITED.contains(method.getFullMethodName());
     }
 
     /** {@return whether a node answers a method while it does not know the permissions, so that tools can explain why} */
@@ -149,7 +164,7 @@ public final class MethodPermissions {
      * What a method needs.
      *
      * @param permission the permission; PERMISSION_UNSPECIFIED for none
-     * @param prefixes the locks for which a request needs it: names, or beginnings of names. If it returns none, the caller needs the permission for any lock
+     * @param prefixes the locks for which a request needs it: names or name prefixes. If it returns none, the caller needs the permission for any lock
      */
     record Rule(Permission permission, Function<Object, Collection<String>> prefixes) {
         static final Rule NONE = new Rule(Permission.PERMISSION_UNSPECIFIED, request -> List.of());

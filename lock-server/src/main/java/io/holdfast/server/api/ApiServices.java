@@ -6,7 +6,6 @@ import io.holdfast.core.LockTable;
 import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.proposer.ReplicatedStore;
-import io.holdfast.server.redis.RedisEndpoint;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.PeerForwarder;
@@ -20,13 +19,9 @@ public final class ApiServices {
     /** A client with a slow disk reads slowly. One that reads nothing for this time is gone. */
     private static final Duration BACKUP_TIMEOUT = Duration.ofSeconds(60);
 
-    /** Maximum size of Redis commands from another node. The limit for clients can be smaller than one command. */
-    private static final int MAX_FORWARDED_BYTES = 4 << 20;
-
     private final List<ServerServiceDefinition> definitions;
     private final SessionEndpoint sessions;
     private final BackupSender backups;
-    private final RedisEndpoint redis;
 
     public ApiServices(
             GrpcConfig config,
@@ -43,8 +38,7 @@ public final class ApiServices {
         ResponseMapper responses = new ResponseMapper(identity.nodeId(), cluster::clusterId);
         sessions = new SessionEndpoint(store, router, commands, responses, config);
         backups = new BackupSender(identity.nodeId(), operations, BACKUP_TIMEOUT);
-        redis = new RedisEndpoint(store, router);
-        Stream<ServerServiceDefinition> ofClients = Stream.of(
+        definitions = Stream.of(
                         new LockEndpoint(store, router, commands, responses, config),
                         sessions,
                         new InspectEndpoint(store, router, responses, config),
@@ -53,15 +47,8 @@ public final class ApiServices {
                         new WatchEndpoint(watchers, cluster::restoredIndex),
                         new AccessEndpoint(store, router, responses))
                 .map(service -> StrictRequests.parse(service.bindService(), config.maxRequestBytes(), onTooLarge))
-                .map(service -> ServerInterceptors.intercept(service, new ClusterIdCheck(identity, cluster)));
-        definitions = Stream.concat(
-                        ofClients,
-                        Stream.of(StrictRequests.parse(redis.bindService(), MAX_FORWARDED_BYTES, onTooLarge)))
+                .map(service -> ServerInterceptors.intercept(service, new ClusterIdCheck(identity, cluster)))
                 .toList();
-    }
-
-    public RedisEndpoint redis() {
-        return redis;
     }
 
     public List<ServerServiceDefinition> definitions() {

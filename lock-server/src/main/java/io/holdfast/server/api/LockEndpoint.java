@@ -129,7 +129,8 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                 ? Duration.ZERO
                 : ttl(acquire.owner(), ttlMillis).dividedBy(REQUESTS_PER_TTL);
         Duration wait = blockMillis == 0 || most.toMillis() < blockMillis ? most : Duration.ofMillis(blockMillis);
-        return new Operation<>(false, wait, limit -> store.ask(acquire, limit).thenApply(toResponse));
+        return new Operation<>(
+                false, wait, limit -> store.acquire(acquire, limit).thenApply(toResponse));
     }
 
     /** {@return the TTL of the owner's lease; zero for a session that this node does not know (yet)} */

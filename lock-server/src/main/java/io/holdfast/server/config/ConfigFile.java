@@ -1,5 +1,6 @@
 package io.holdfast.server.config;
 
+import io.holdfast.door.FrontDoor;
 import io.holdfast.protocol.Spelling;
 import io.holdfast.server.config.ConfigException.Problem;
 import io.holdfast.server.config.YamlFile.Node;
@@ -23,17 +24,27 @@ public final class ConfigFile {
     private static final String MEMBERS_LIMIT =
             "a list of 1 to " + ConfigKeys.MAX_MEMBERS + " members, each with id, client, raft";
 
-    /** The keys and groups of keys that the first release did not know. */
-    private static final List<String> AFTER_FIRST_RELEASE =
-            List.of("tls.raft", "bind.http", "bind.redis", "http", "redis", "clients", "audit");
+    /** The keys of the first release. This list never changes. */
+    private static final Set<String> FIRST_RELEASE = Set.of("""
+            cluster node data bind.client bind.raft bind.metrics raft.election-timeout-min raft.election-timeout-max
+            tick.max-interval tick.max-step failover.grace proposer.max-entry-commands proposer.max-entry-bytes
+            proposer.max-queued-commands snapshot.log-bytes snapshot.changes snapshot.interval snapshot.keep
+            disk.reserve upgrade.max-feature-level grpc.max-request-bytes grpc.max-connections
+            grpc.max-calls-per-connection grpc.leader-wait grpc.forward-timeout reads.max-page-size reads.max-waiters
+            watch.max-per-connection watch.max-watchers watch.buffer-events tls.certificate tls.key tls.ca
+            tls.client-ca access.tokens""".split("\\s+", -1));
 
     private final Path file;
+    private final List<FrontDoor> doors;
+    private final List<ConfigKey<?>> keys;
     private final Section top;
     private final List<Problem> problems = new ArrayList<>();
-    private final Map<ConfigKey<?>, Object> values = new HashMap<>();
+    private final Map<String, Object> values = new HashMap<>();
 
-    private ConfigFile(Path file, Node.Mapping root) {
+    private ConfigFile(Path file, List<FrontDoor> doors, Node.Mapping root) {
         this.file = file;
+        this.doors = doors;
+        this.keys = ConfigKeys.all(doors);
         this.top = new Section(root, "");
     }
 
@@ -45,7 +56,12 @@ public final class ConfigFile {
      * @throws ConfigException if the file is not valid
      */
     public static ServerConfig load(Path file) throws ConfigException {
-        return load(file, ConfigFile::refuseOpenRaftPort);
+        return load(file, Doors.ALL);
+    }
+
+    /** Reads and checks a file like {@link #load(Path)}, for a node with other doors than the usual ones. */
+    public static ServerConfig load(Path file, List<FrontDoor> doors) throws ConfigException {
+        return load(file, doors, ConfigFile::refuseOpenRaftPort);
     }
 
     /**
@@ -56,13 +72,14 @@ public final class ConfigFile {
      * @throws ConfigException if the file is not valid
      */
     public static ServerConfig loadWithoutNode(Path file) throws ConfigException {
-        return load(file, config -> {});
+        return load(file, Doors.ALL, config -> {});
     }
 
-    private static ServerConfig load(Path file, Consumer<ConfigFile> lastCheck) throws ConfigException {
+    private static ServerConfig load(Path file, List<FrontDoor> doors, Consumer<ConfigFile> lastCheck)
+            throws ConfigException {
         Path absolute = file.toAbsolutePath().normalize();
         YamlFile yaml = YamlFile.read(absolute);
-        ConfigFile config = new ConfigFile(absolute, yaml.parse());
+        ConfigFile config = new ConfigFile(absolute, doors, yaml.parse());
         List<MemberConfig> members = config.read();
         lastCheck.accept(config);
         if (!config.problems.isEmpty()) {
@@ -71,31 +88,32 @@ public final class ConfigFile {
                     .map(yaml::explain)
                     .toList());
         }
-        return new ServerConfig(absolute, members, config.values);
+        return new ServerConfig(absolute, members, doors, config.values);
     }
 
     private List<MemberConfig> read() {
-        for (ConfigKey<?> key : ConfigKeys.all()) {
+        for (ConfigKey<?> key : keys) {
             readValue(key);
         }
         List<MemberConfig> members = members();
         // Defaults that follow from other keys.
         self(members).ifPresent(self -> {
-            values.putIfAbsent(ConfigKeys.BIND_CLIENT, self.client());
-            values.putIfAbsent(ConfigKeys.BIND_RAFT, self.raft());
+            values.putIfAbsent(ConfigKeys.BIND_CLIENT.name(), self.client());
+            values.putIfAbsent(ConfigKeys.BIND_RAFT.name(), self.raft());
         });
         values.putIfAbsent(
-                ConfigKeys.TICK_MAX_STEP, value(ConfigKeys.TICK_MAX_INTERVAL).multipliedBy(2));
+                ConfigKeys.TICK_MAX_STEP.name(),
+                value(ConfigKeys.TICK_MAX_INTERVAL).multipliedBy(2));
         checkCombinations();
         List<String> known = new ArrayList<>();
-        ConfigKeys.all().forEach(key -> known.add(key.name()));
+        keys.forEach(key -> known.add(key.name()));
         known.add(ConfigKeys.MEMBERS);
         top.refuseUnknownKeys(known);
         return members;
     }
 
     private <T> void readValue(ConfigKey<T> key) {
-        top.read(key).or(key::defaultValue).ifPresent(value -> values.put(key, resolve(key, value)));
+        top.read(key).or(key::defaultValue).ifPresent(value -> values.put(key.name(), resolve(key, value)));
     }
 
     /** Makes paths absolute, and checks that the node can read the files that are set. */
@@ -115,7 +133,7 @@ public final class ConfigFile {
     }
 
     private <T> T value(ConfigKey<T> key) {
-        return new ServerConfig(file, List.of(), values).get(key);
+        return new ServerConfig(file, List.of(), doors, values).get(key);
     }
 
     private void checkCombinations() {
@@ -132,16 +150,13 @@ public final class ConfigFile {
                 ConfigKeys.TICK_MAX_STEP,
                 "at least tick.max-interval, which is " + interval.toMillis() + "ms",
                 ConfigKeys.TICK_MAX_INTERVAL);
-        requireDifferent(ConfigKeys.BIND_RAFT, ConfigKeys.BIND_CLIENT);
-        requireDifferent(ConfigKeys.BIND_METRICS, ConfigKeys.BIND_CLIENT);
-        requireDifferent(ConfigKeys.BIND_METRICS, ConfigKeys.BIND_RAFT);
-        requireDifferent(ConfigKeys.BIND_REDIS, ConfigKeys.BIND_CLIENT);
-        requireDifferent(ConfigKeys.BIND_REDIS, ConfigKeys.BIND_RAFT);
-        requireDifferent(ConfigKeys.BIND_REDIS, ConfigKeys.BIND_METRICS);
-        requireDifferent(ConfigKeys.BIND_HTTP, ConfigKeys.BIND_CLIENT);
-        requireDifferent(ConfigKeys.BIND_HTTP, ConfigKeys.BIND_RAFT);
-        requireDifferent(ConfigKeys.BIND_HTTP, ConfigKeys.BIND_METRICS);
-        requireDifferent(ConfigKeys.BIND_HTTP, ConfigKeys.BIND_REDIS);
+        Map<HostPort, String> used = new HashMap<>();
+        new ServerConfig(file, List.of(), doors, values).listening().forEach((key, address) -> {
+            String other = used.putIfAbsent(address, key);
+            if (other != null) {
+                refuse(key, "different from " + other, other);
+            }
+        });
         boolean hasCertificate = value(ConfigKeys.TLS_CERTIFICATE).isPresent();
         boolean hasKey = value(ConfigKeys.TLS_KEY).isPresent();
         boolean hasAuthority = value(ConfigKeys.TLS_CA).isPresent()
@@ -168,7 +183,7 @@ public final class ConfigFile {
     private void refuseOpenRaftPort() {
         boolean isChangingToTls = top.isSet(ConfigKeys.TLS_RAFT.name())
                 && value(ConfigKeys.TLS_CA).isPresent();
-        if (values.get(ConfigKeys.BIND_RAFT) instanceof HostPort port
+        if (values.get(ConfigKeys.BIND_RAFT.name()) instanceof HostPort port
                 && value(ConfigKeys.TLS_RAFT) == RaftEncryption.OPTIONAL
                 && !isChangingToTls
                 && !isForFirstRelease()) {
@@ -184,20 +199,19 @@ public final class ConfigFile {
 
     /** Whether the first release could read this file. Such a file must keep working, so its node only warns of an open Raft port. */
     private boolean isForFirstRelease() {
-        return AFTER_FIRST_RELEASE.stream().noneMatch(top::isSet);
+        return keys.stream().map(ConfigKey::name).filter(top::isSet).allMatch(FIRST_RELEASE::contains);
     }
 
-    private void requireDifferent(ConfigKey<?> key, ConfigKey<?> other) {
-        Object value = values.get(key) instanceof Optional<?> optional ? optional.orElse(null) : values.get(key);
-        require(value == null || !value.equals(values.get(other)), key, "different from " + other.name(), other);
+    private void require(boolean isValid, ConfigKey<?> key, String limit, ConfigKey<?> other) {
+        if (!isValid) {
+            refuse(key.name(), limit, other.name());
+        }
     }
 
     /** Reports a value that does not fit to another key, unless one of the two is reported already. */
-    private void require(boolean isValid, ConfigKey<?> key, String limit, ConfigKey<?> other) {
-        boolean isReported = problems.stream()
-                .anyMatch(it -> it.key().equals(key.name()) || it.key().equals(other.name()));
-        if (!isValid && !isReported) {
-            top.refuse(key.name(), limit);
+    private void refuse(String key, String limit, String other) {
+        if (problems.stream().noneMatch(it -> it.key().equals(key) || it.key().equals(other))) {
+            top.refuse(key, limit);
         }
     }
 
@@ -247,7 +261,7 @@ public final class ConfigFile {
     }
 
     private Optional<MemberConfig> self(List<MemberConfig> members) {
-        Object node = values.get(ConfigKeys.NODE);
+        Object node = values.get(ConfigKeys.NODE.name());
         Optional<MemberConfig> self =
                 members.stream().filter(member -> member.id().equals(node)).findFirst();
         // A member with other problems is not in the list, but its id can still be the one of this node.
@@ -321,7 +335,7 @@ public final class ConfigFile {
 
         /** Reports a value that is not allowed. */
         void refuse(String name, String limit) {
-            String value = find(name).map(Node::kind).orElse("its default");
+            String value = find(name).map(Node::kind).orElse("not set");
             report(lineOf(name), name, "is " + value + "; it must be " + limit);
         }
 

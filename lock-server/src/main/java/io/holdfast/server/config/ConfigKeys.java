@@ -1,12 +1,13 @@
 package io.holdfast.server.config;
 
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.door.DoorSetting;
+import io.holdfast.door.FrontDoor;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -52,9 +53,6 @@ public final class ConfigKeys {
     public static final ConfigKey<Optional<HostPort>> BIND_METRICS = add(optionalHostPort("bind.metrics", """
             /metrics for Prometheus and /health for load balancers, over HTTP without authentication. See
             docs/metrics.md."""));
-
-    public static final ConfigKey<Optional<HostPort>> BIND_REDIS = add(optionalHostPort("bind.redis", """
-            For programs that use Redis for locks. Has the same encryption as the client port. See docs/redis.md."""));
 
     public static final ConfigKey<Optional<HostPort>> BIND_HTTP = add(optionalHostPort("bind.http", """
             The console for browsers, the HTTP API, and metrics and health over HTTP. Has the same encryption and
@@ -232,20 +230,6 @@ public final class ConfigKeys {
             Maximum number of connections of HTTP clients; more are closed at once. Each waiting acquire and each event
             stream needs one."""));
 
-    public static final ConfigKey<Integer> REDIS_MAX_CONNECTIONS =
-            add(count("redis.max-connections", "10000", 1, 1_000_000, """
-            Maximum number of connections of Redis clients; more are closed at once."""));
-
-    public static final ConfigKey<Long> REDIS_MAX_COMMAND_BYTES =
-            add(size("redis.max-command-bytes", "64KiB", "1KiB", "1MiB", """
-            Maximum size of a command or transaction of a Redis client, and at most proposer.max-entry-bytes. Each one is
-            written to the disks of all members, so large ones delay the locks of all clients."""));
-
-    public static final ConfigKey<Optional<Path>> REDIS_PASSWORD_FILE =
-            add(optionalFile("redis.password-file", "a file", """
-            A file whose first line is a password for Redis clients, which send it with AUTH and can then use all keys.
-            Clients can send an access token instead, if there are any."""));
-
     /** Explanations that belong to a whole group of keys, or to the list of members. */
     static final Map<String, String> GROUPS =
             Map.of("clients", """
@@ -258,14 +242,49 @@ public final class ConfigKeys {
             to listen on all addresses of the machine (0.0.0.0:7401).""", "tls", """
             Encryption of all ports except bind.metrics. 'holdfast certs' makes the files. Their names are relative to
             the folder of this file. When they change, the node uses them for new connections within seconds.""", "http", """
-            Settings of the port for HTTP clients (bind.http).""", "redis", """
-            Settings of the port for Redis clients (bind.redis).""");
+            Settings of the port for HTTP clients (bind.http).""");
 
     private ConfigKeys() {}
 
-    /** {@return all keys except {@link #MEMBERS}, which is a list} */
-    static List<ConfigKey<?>> all() {
-        return Collections.unmodifiableList(DECLARED);
+    /** {@return all keys of a node with these doors, except {@link #MEMBERS}, which is a list} */
+    static List<ConfigKey<?>> all(List<FrontDoor> doors) {
+        List<ConfigKey<?>> all = new ArrayList<>(DECLARED);
+        for (FrontDoor door : doors) {
+            all.add(all.indexOf(BIND_HTTP), bind(door));
+            all.add(maxConnections(door));
+            door.settings().forEach(setting -> all.add(of(door, setting)));
+        }
+        return all;
+    }
+
+    /** {@return the key with the address of a door} */
+    public static ConfigKey<Optional<HostPort>> bind(FrontDoor door) {
+        return optionalHostPort(
+                "bind." + door.name(),
+                "For programs that use " + door.protocol()
+                        + " for locks. Has the same encryption as the client port. See docs/" + door.name() + ".md.");
+    }
+
+    /** {@return the key that limits the connections of a door} */
+    public static ConfigKey<Integer> maxConnections(FrontDoor door) {
+        return count(
+                door.name() + ".max-connections",
+                "10000",
+                1,
+                1_000_000,
+                "Maximum number of connections of " + door.protocol() + " clients; more are closed at once.");
+    }
+
+    /** {@return the key for a setting of a door} */
+    @SuppressWarnings("unchecked") // each kind of setting declares the type of its key
+    public static <T> ConfigKey<T> of(FrontDoor door, DoorSetting<T> setting) {
+        String name = door.name() + "." + setting.name();
+        DoorSetting<?> any = setting;
+        ConfigKey<?> key = switch (any) {
+            case DoorSetting.Size it -> size(name, it.defaultText(), it.min(), it.max(), it.explanation());
+            case DoorSetting.OptionalFile it -> optionalFile(name, "a file", it.explanation());
+        };
+        return (ConfigKey<T>) key;
     }
 
     private static <T> ConfigKey<T> add(ConfigKey<T> key) {

@@ -1,21 +1,26 @@
 package io.holdfast.server.config;
 
+import io.holdfast.door.FrontDoor;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * The valid configuration of one node.
  *
  * @param file the file that contained it
  * @param members the members of the cluster
- * @param values the value of each key in {@link ConfigKeys}, including defaults
+ * @param doors the front doors of the node, also those without an address
+ * @param values the value of each key in {@link ConfigKeys} by its name, including defaults
  */
-public record ServerConfig(Path file, List<MemberConfig> members, Map<ConfigKey<?>, Object> values) {
+public record ServerConfig(Path file, List<MemberConfig> members, List<FrontDoor> doors, Map<String, Object> values) {
     /** Copies the collections. */
     public ServerConfig {
         members = List.copyOf(members);
+        doors = List.copyOf(doors);
         values = Map.copyOf(values);
     }
 
@@ -28,7 +33,21 @@ public record ServerConfig(Path file, List<MemberConfig> members, Map<ConfigKey<
      */
     @SuppressWarnings("unchecked") // ConfigFile stores what the key's own parser returns
     public <T> T get(ConfigKey<T> key) {
-        return (T) Objects.requireNonNull(values.get(key));
+        return (T) Objects.requireNonNull(values.get(key.name()));
+    }
+
+    /** {@return the addresses on which the node listens, by the name of their key} */
+    public Map<String, HostPort> listening() {
+        Map<String, HostPort> addresses = new LinkedHashMap<>();
+        for (ConfigKey<?> key : ConfigKeys.all(doors)) {
+            Object value = values.get(key.name());
+            if (key.name().startsWith("bind.")
+                    && (value instanceof Optional<?> optional ? optional.orElse(null) : value)
+                            instanceof HostPort address) {
+                addresses.put(key.name(), address);
+            }
+        }
+        return addresses;
     }
 
     /** {@return the name of the cluster} */

@@ -14,9 +14,9 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.server.access.MethodPermissions;
+import io.holdfast.server.doors.DoorEndpoint;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
-import io.holdfast.server.redis.RedisEndpoint;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import java.util.Map;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * clients have not read yet (invariant I8). Thread safe.
  *
  * <p>Calls that keep or return a lock have an account of their own, so that holders keep their leases under overload.
- * Open streams have a third one. Forwarded Redis commands can be renewals too, so they have a reserve for the time in
+ * Open streams have a third one. Forwarded commands of doors can be renewals too, so they have a reserve for the time in
  * which the ordinary account is full. Watches and backups limit their number and their responses themselves.
  */
 final class CallMemory implements ServerInterceptor {
@@ -49,7 +49,7 @@ final class CallMemory implements ServerInterceptor {
     private final Account ordinary;
     private final Account keeping;
     private final Account streams;
-    private final Account redisReserve;
+    private final Account doorReserve;
     private final Map<String, Account> byMethod = new ConcurrentHashMap<>();
 
     private record Account(long maxBytes, AtomicLong used) {
@@ -63,7 +63,7 @@ final class CallMemory implements ServerInterceptor {
         ordinary = new Account(maxBytes, new AtomicLong());
         keeping = new Account(maxBytes / 2, new AtomicLong());
         streams = new Account(maxBytes, new AtomicLong());
-        redisReserve = new Account(maxBytes / 8, new AtomicLong());
+        doorReserve = new Account(maxBytes / 8, new AtomicLong());
     }
 
     /** {@return the bytes of all calls under way} */
@@ -71,7 +71,7 @@ final class CallMemory implements ServerInterceptor {
         return ordinary.used().get()
                 + keeping.used().get()
                 + streams.used().get()
-                + redisReserve.used().get();
+                + doorReserve.used().get();
     }
 
     /** {@return what a server needs to count requests while their bytes arrive} */
@@ -150,8 +150,8 @@ final class CallMemory implements ServerInterceptor {
     }
 
     private Account accountOf(MethodDescriptor<?, ?> method) {
-        if (ordinary.isFull() && RedisEndpoint.SERVICE.equals(method.getServiceName())) {
-            return redisReserve;
+        if (ordinary.isFull() && method.getFullMethodName().startsWith(DoorEndpoint.SERVICE_PREFIX)) {
+            return doorReserve;
         }
         return byMethod.computeIfAbsent(
                 method.getFullMethodName(),

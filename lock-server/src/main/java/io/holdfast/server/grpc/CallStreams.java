@@ -34,7 +34,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Serves streams that carry many calls, which is how released Java clients send their calls. Each call runs through the same interceptors and handler as a call of its own.
+ * Serves streams that carry many calls, which is how Java clients send their calls. Each call runs through the same interceptors and handler as a call of its own.
  */
 final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
     /** Clients accept messages of 4 MiB by default, and a single answer can have 2 MiB. */

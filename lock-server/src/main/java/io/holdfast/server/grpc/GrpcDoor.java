@@ -10,6 +10,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.holdfast.door.FrontDoor;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.ApiServices;
@@ -19,11 +20,11 @@ import io.holdfast.server.api.LocalCall;
 import io.holdfast.server.api.Operations;
 import io.holdfast.server.api.StrictRequests;
 import io.holdfast.server.config.HostPort;
+import io.holdfast.server.doors.DoorEndpoint;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.DeferringServerChannel;
 import io.holdfast.server.net.PortCounts;
 import io.holdfast.server.proposer.ReplicatedStore;
-import io.holdfast.server.redis.RedisEndpoint;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.NodeSupport;
@@ -50,6 +51,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.logging.Level;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,6 +83,9 @@ public final class GrpcDoor {
     /** A client has this time for its first byte, and again for the rest of the handshake. */
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
+    /** Maximum size of the commands that another node forwards for a door. One command can exceed the limit for clients. */
+    private static final int MAX_FORWARDED_BYTES = 4 << 20;
+
     private static final int MAX_HEADER_BYTES = 16 << 10;
     private static final int MAX_CANCELS = 5_000;
     private static final int CANCEL_WINDOW_SECONDS = 10;
@@ -98,6 +103,7 @@ public final class GrpcDoor {
             threads("holdfast-after-write", 1, MAX_WAITING_READS_AFTER_WRITES);
     private final PeerForwarder peers;
     private final ApiServices services;
+    private final List<DoorEndpoint> doorEndpoints;
     private final List<ServerServiceDefinition> localServices;
     private final CallStreams callStreams;
     private final CallMemory callMemory;
@@ -117,6 +123,7 @@ public final class GrpcDoor {
      * @param answerThread the thread on which the store gives its answers; not closed by this server
      * @param metrics measures all calls
      * @param security TLS and permissions
+     * @param doors the doors whose commands it accepts from other nodes
      */
     public GrpcDoor(
             HostPort listen,
@@ -129,7 +136,8 @@ public final class GrpcDoor {
             ScheduledExecutorService timer,
             Executor answerThread,
             ServerInterceptor metrics,
-            DoorSecurity security) {
+            DoorSecurity security,
+            List<FrontDoor> doors) {
         TRANSPORT_LOG.setLevel(Level.OFF);
         peers = new PeerForwarder(identity.nodeId(), cluster, config.forwardTimeout(), ioThreads, security);
         LeaderRouter router = new LeaderRouter(
@@ -141,8 +149,14 @@ public final class GrpcDoor {
         callMemory = new CallMemory(config.maxCallBytes());
         UnaryOperator<ServerServiceDefinition> guard =
                 service -> ServerInterceptors.intercept(access.secure(service), callMemory);
-        List<ServerServiceDefinition> secured =
-                services.definitions().stream().map(guard).toList();
+        doorEndpoints =
+                doors.stream().map(it -> new DoorEndpoint(it, store, router)).toList();
+        List<ServerServiceDefinition> secured = Stream.concat(
+                        services.definitions().stream(),
+                        doorEndpoints.stream()
+                                .map(it -> StrictRequests.parse(it.bindService(), MAX_FORWARDED_BYTES, onTooLarge)))
+                .map(guard)
+                .toList();
         localServices = secured.stream()
                 .map(service -> ServerInterceptors.intercept(service, metrics))
                 .toList();
@@ -206,9 +220,9 @@ public final class GrpcDoor {
         server.start();
     }
 
-    /** {@return what executes the commands of Redis clients} */
-    public RedisEndpoint redis() {
-        return services.redis();
+    /** {@return what executes the commands of each door} */
+    public List<DoorEndpoint> doorEndpoints() {
+        return doorEndpoints;
     }
 
     /** {@return the services with permission checks and metrics, for each {@link LocalCall}} */

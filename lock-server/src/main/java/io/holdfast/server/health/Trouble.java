@@ -42,6 +42,8 @@ public record Trouble(Kind kind, String message) {
         /** The address of a member leads to another node, or a node of another cluster sends requests. */
         WRONG_PEER,
         /** The members in the configuration file are not those of the cluster. */
-        MEMBERS_DIFFER
+        MEMBERS_DIFFER,
+        /** A front door for another protocol has failed to notify its clients. */
+        DOOR_FAILED
     }
 }

@@ -54,7 +54,7 @@ public final class HttpDoor implements AutoCloseable {
 
     private static final int IDLE_SECONDS = 75;
 
-    /** How long a client can read nothing of what was sent to it. */
+    /** Write timeout: the connection of a client that reads nothing for this time is closed. */
     private static final int READ_SECONDS = 60;
 
     private final EventLoopGroup threads;

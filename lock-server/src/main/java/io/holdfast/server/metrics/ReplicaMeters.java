@@ -5,7 +5,6 @@ import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.EndReason;
-import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -66,7 +65,7 @@ public final class ReplicaMeters {
         commands.increment(applied.outcomes().size());
         for (Outcome outcome : applied.outcomes()) {
             if (outcome instanceof Outcome.LimitReached
-                    || (outcome instanceof Outcome.KeyspaceReply it && ReplicatedKeyspace.isOverLimit(it.reply()))) {
+                    || (outcome instanceof Outcome.KeyspaceReply it && it.isOverLimit())) {
                 overQuota.increment();
             }
         }

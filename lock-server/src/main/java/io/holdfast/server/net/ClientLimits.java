@@ -1,6 +1,6 @@
 package io.holdfast.server.net;
 
-import io.holdfast.server.config.ConfigKey;
+import io.holdfast.door.FrontDoor;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.error.ApiException;
@@ -33,20 +33,22 @@ public final class ClientLimits {
 
     private final Map<Port, PortCounts> counts = new ConcurrentHashMap<>();
 
-    /** The ports for clients. */
-    public enum Port {
+    /**
+     * A port for clients.
+     *
+     * @param name its name in metrics
+     * @param connectionsKey the configuration key that limits its connections
+     */
+    public record Port(String name, String connectionsKey) {
         /** The port of the gRPC API. */
-        CLIENT(ConfigKeys.MAX_CONNECTIONS),
+        public static final Port CLIENT = new Port("client", ConfigKeys.MAX_CONNECTIONS.name());
+
         /** The port of the HTTP API and the console. */
-        HTTP(ConfigKeys.HTTP_MAX_CONNECTIONS),
-        /** The port for Redis clients. */
-        REDIS(ConfigKeys.REDIS_MAX_CONNECTIONS);
+        public static final Port HTTP = new Port("http", ConfigKeys.HTTP_MAX_CONNECTIONS.name());
 
-        /** The name of the configuration key that limits the connections. */
-        final String connectionsKey;
-
-        Port(ConfigKey<Integer> connectionsKey) {
-            this.connectionsKey = connectionsKey.toString();
+        /** {@return the port of a door} */
+        public static Port of(FrontDoor door) {
+            return new Port(door.name(), ConfigKeys.maxConnections(door).name());
         }
     }
 

@@ -117,7 +117,7 @@ public class LimitedServerChannel extends NioServerSocketChannel {
             LOG.warn(
                     "The limit of {} connections is reached ({}): further ones are closed",
                     maxConnections,
-                    port.connectionsKey);
+                    port.connectionsKey());
         }
     }
 }

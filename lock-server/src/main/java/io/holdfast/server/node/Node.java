@@ -8,6 +8,8 @@ import io.holdfast.server.api.convert.WatchEncoder;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.doors.DoorEndpoint;
+import io.holdfast.server.doors.DoorPort;
 import io.holdfast.server.grpc.GrpcDoor;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble;
@@ -18,7 +20,6 @@ import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.proposer.ProposerConfig;
-import io.holdfast.server.redis.RedisPort;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.NodeSupport;
 import io.holdfast.server.tls.NodeCertificates;
@@ -37,9 +38,9 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -48,6 +49,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,7 +78,7 @@ public final class Node implements AutoCloseable {
             new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("holdfast-timer", true));
     private final NodeMetrics metrics = new NodeMetrics();
     private final WatchHub watchers;
-    private final RedisPort redis = new RedisPort();
+    private final List<DoorPort> doorPorts = new CopyOnWriteArrayList<>();
     private final RaftConnector cluster;
     private final Proposer proposer;
     private final NodeOperations operations;
@@ -107,7 +109,7 @@ public final class Node implements AutoCloseable {
                         config.get(ConfigKeys.WATCH_BUFFER_EVENTS)),
                 new WatchEncoder(),
                 System::nanoTime);
-        cluster = new RaftConnector(config, metrics, watchers, redis, security.access(), fatal);
+        cluster = new RaftConnector(config, metrics, watchers, doorPorts, security.access(), fatal);
         proposer = new Proposer(
                 new ProposerConfig(
                         config.get(ConfigKeys.TICK_MAX_INTERVAL),
@@ -144,7 +146,8 @@ public final class Node implements AutoCloseable {
                 timer,
                 this::runAnswer,
                 new MetricCollectingServerInterceptor(metrics.registry()),
-                security);
+                security,
+                config.doors());
         levels = new FeatureLevelRaiser(
                 config.node(),
                 new NodeSupport(config.get(ConfigKeys.MAX_FEATURE_LEVEL), StoreMemory.heapMib()),
@@ -197,7 +200,9 @@ public final class Node implements AutoCloseable {
             throw new StartException(config.file() + ": cannot listen for clients on "
                     + config.get(ConfigKeys.BIND_CLIENT) + ": " + root(e));
         }
-        openRedis();
+        for (DoorEndpoint endpoint : door.doorEndpoints()) {
+            openDoor(endpoint);
+        }
         metrics.watchDisk(config.data());
         metrics.watchCluster(cluster);
         metrics.gauge(
@@ -251,9 +256,13 @@ public final class Node implements AutoCloseable {
                 "Requests that were refused because of clients.max-requests-per-second",
                 limits,
                 ClientLimits::refusedRequests);
-        for (ClientLimits.Port port : ClientLimits.Port.values()) {
+        List<ClientLimits.Port> ports = Stream.concat(
+                        Stream.of(ClientLimits.Port.CLIENT, ClientLimits.Port.HTTP),
+                        config.doors().stream().map(ClientLimits.Port::of))
+                .toList();
+        for (ClientLimits.Port port : ports) {
             metrics.watchPort(
-                    port.name().toLowerCase(Locale.ROOT),
+                    port.name(),
                     limits.counts(port),
                     it -> it.tooMany().sum(),
                     it -> it.tooLarge().sum(),
@@ -278,16 +287,17 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    private void openRedis() throws StartException {
+    private void openDoor(DoorEndpoint endpoint) throws StartException {
+        Optional<HostPort> listen = config.get(ConfigKeys.bind(endpoint.door()));
+        if (listen.isEmpty()) {
+            return;
+        }
         try {
-            redis.open(
-                    config,
-                    security.certificates().map(NodeCertificates::serverContext),
-                    door.redis(),
-                    security.access());
+            doorPorts.add(new DoorPort(endpoint, listen.get(), config, security));
         } catch (IOException e) {
             close();
-            throw new StartException(config.file() + ": cannot serve Redis clients: " + root(e));
+            throw new StartException(
+                    config.file() + ": cannot serve " + endpoint.door().protocol() + " clients: " + root(e));
         }
     }
 
@@ -344,11 +354,12 @@ public final class Node implements AutoCloseable {
                         started.disk(),
                         started.snapshotFailure(),
                         security.certificates().map(NodeCertificates::expires),
-                        Stream.concat(
-                                        Stream.concat(
-                                                cluster.memory().troubles(StoreMemory.heapMib()).stream(),
-                                                encryptionProblems().stream()),
-                                        peerTroubles.list(started.wrongPeers(), view).stream())
+                        Stream.of(
+                                        cluster.memory().troubles(StoreMemory.heapMib()).stream(),
+                                        encryptionProblems().stream(),
+                                        peerTroubles.list(started.wrongPeers(), view).stream(),
+                                        doorPorts.stream().flatMap(it -> it.notifier().trouble().stream()))
+                                .flatMap(Function.identity())
                                 .toList(),
                         Instant.now()));
     }
@@ -417,7 +428,7 @@ public final class Node implements AutoCloseable {
             // Before the server closes, so that waiting clients learn that they should ask another node.
             proposer.close();
             watchers.close();
-            redis.close();
+            doorPorts.forEach(DoorPort::close);
             door.close(DOOR_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -17,14 +17,6 @@ public final class PortChecks {
     private PortChecks() {}
 
     /**
-     * A port on which a node listens.
-     *
-     * @param key the key in the configuration that sets it
-     * @param address the address
-     */
-    private record Listening(String key, HostPort address) {}
-
-    /**
      * Tries to listen on each port of a node for a moment.
      *
      * @param config the node, which must not be running
@@ -32,28 +24,20 @@ public final class PortChecks {
      */
     public static List<String> problems(ServerConfig config) {
         List<String> problems = new ArrayList<>();
-        for (Listening listening : of(config)) {
-            tryToListen(listening.address())
-                    .ifPresent(e -> problems.add(explain(listening.key(), listening.address(), e)));
-        }
+        config.listening()
+                .forEach((key, address) -> tryToListen(address)
+                        .ifPresent(e -> problems.add(explain(origin(config.self(), key, address), address, e))));
         return problems;
     }
 
-    private static List<Listening> of(ServerConfig config) {
-        MemberConfig self = config.self();
-        List<Listening> all = new ArrayList<>();
-        all.add(new Listening(
-                config.get(ConfigKeys.BIND_CLIENT).equals(self.client())
-                        ? "client of member " + self.id()
-                        : "bind.client",
-                config.get(ConfigKeys.BIND_CLIENT)));
-        all.add(new Listening(
-                config.get(ConfigKeys.BIND_RAFT).equals(self.raft()) ? "raft of member " + self.id() : "bind.raft",
-                config.get(ConfigKeys.BIND_RAFT)));
-        config.get(ConfigKeys.BIND_METRICS).ifPresent(address -> all.add(new Listening("bind.metrics", address)));
-        config.get(ConfigKeys.BIND_HTTP).ifPresent(address -> all.add(new Listening("bind.http", address)));
-        config.get(ConfigKeys.BIND_REDIS).ifPresent(address -> all.add(new Listening("bind.redis", address)));
-        return all;
+    /** {@return the place in the configuration file that sets an address} */
+    private static String origin(MemberConfig self, String key, HostPort address) {
+        if (key.equals(ConfigKeys.BIND_CLIENT.name()) && address.equals(self.client())) {
+            return "client of member " + self.id();
+        }
+        return key.equals(ConfigKeys.BIND_RAFT.name()) && address.equals(self.raft())
+                ? "raft of member " + self.id()
+                : key;
     }
 
     private static Optional<IOException> tryToListen(HostPort address) {

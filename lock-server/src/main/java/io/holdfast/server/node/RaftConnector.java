@@ -4,15 +4,15 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Applied;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.AccessKeyspace;
-import io.holdfast.server.access.NodeKeyspaces;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.doors.DoorPort;
+import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.proposer.EntryLog;
 import io.holdfast.server.proposer.EntryLog.Fate;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.proposer.Replica;
-import io.holdfast.server.redis.RedisPort;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.statemachine.codec.Entry;
@@ -47,7 +47,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     private final List<Member> configuredMembers;
     private final NodeMetrics metrics;
     private final WatchHub watchers;
-    private final RedisPort redis;
+    private final List<DoorPort> doors;
     private final AccessControl access;
     private final FatalListener fatal;
     private final LockStateMachine stateMachine = new LockStateMachine(this, this);
@@ -61,19 +61,20 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
      * Creates a connector.
      *
      * @param config names the members until Raft knows them
+     * @param doors the open doors; the node adds them later
      * @param fatal is told if the node stops for good without being asked to
      */
     RaftConnector(
             ServerConfig config,
             NodeMetrics metrics,
             WatchHub watchers,
-            RedisPort redis,
+            List<DoorPort> doors,
             AccessControl access,
             FatalListener fatal) {
         this.configuredMembers = PeerTroubles.members(config);
         this.metrics = metrics;
         this.watchers = watchers;
-        this.redis = redis;
+        this.doors = doors;
         this.access = access;
         this.fatal = fatal;
         this.freshness = new Freshness(this::progress, config.get(ConfigKeys.ELECTION_TIMEOUT_MAX), System::nanoTime);
@@ -108,7 +109,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
                         config.get(ConfigKeys.SNAPSHOT_CHANGES),
                         config.get(ConfigKeys.SNAPSHOT_INTERVAL),
                         config.get(ConfigKeys.SNAPSHOT_KEEP)),
-                NodeKeyspaces.ALL,
+                NodeKeyspaces.of(config.doors()),
                 tls);
     }
 
@@ -213,7 +214,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     public void onApplied(Entry entry, Applied applied, LockTable table) {
         Objects.requireNonNull(proposer).onApplied(entry, applied, table);
         watchers.onApplied(applied);
-        redis.onApplied(applied);
+        doors.forEach(door -> door.notifier().onApplied(entry.commands(), applied));
         if (entry.commands().stream().anyMatch(AccessKeyspace::isChange)) {
             access.update(table);
         }
@@ -226,7 +227,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         Objects.requireNonNull(proposer).onReplaced(table);
         memory = StoreMemory.of(table);
         watchers.onReplaced(table);
-        redis.onReplaced();
+        doors.forEach(door -> door.notifier().onReplaced());
         access.update(table);
     }
 

@@ -73,8 +73,8 @@ public final class MemoryStore implements ReplicatedStore {
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> ask(Command.Once acquire, Duration block) {
-        return worked(proposer.ask(acquire, block));
+    public CompletionStage<Answer<Outcome>> acquire(Command.Once acquire, Duration block) {
+        return worked(proposer.acquire(acquire, block));
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.keyspace.CommandLevels;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.proposer.EntryLog.Fate;
 import io.holdfast.server.proposer.NoAnswerException.Why;
@@ -52,7 +53,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private final AtomicLong undeliveredReadNanos = new AtomicLong();
 
     // The feature level never falls, so an old value refuses too many commands at most.
-    private volatile Level level = new Level(1, 0, 0);
+    private volatile Level level = new Level(1, new CommandLevels(List.of()), 0, 0);
 
     // Guards the fields below. Not held while the log is called or answers are delivered.
     private final ReentrantLock lock = new ReentrantLock();
@@ -70,8 +71,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private boolean isDraining;
     private boolean isStopping;
 
-    /** The feature level of the cluster, and the log position where this node saw it. */
-    private record Level(int value, long appliedIndex, long leaseTimeNanos) {}
+    /** The feature level of the cluster, what commands need, and the log position where this node saw the level. */
+    private record Level(int value, CommandLevels needed, long appliedIndex, long leaseTimeNanos) {}
 
     /** The entry under way, and the operations that it answers. */
     private static final class InFlightEntry {
@@ -140,7 +141,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> ask(Command.Once acquire, Duration block) {
+    public CompletionStage<Answer<Outcome>> acquire(Command.Once acquire, Duration block) {
         return enqueue(acquire, block, this);
     }
 
@@ -164,7 +165,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private CompletionStage<Answer<Outcome>> enqueue(Command command, Duration block, Object client) {
         // A member with an older version would stop at a command that it does not know.
         Level now = level;
-        int needed = command.featureLevel();
+        int needed = now.needed.of(command);
         if (needed > now.value) {
             // A follower can be behind, so it leaves the decision to the leader.
             if (!isLeading()) {
@@ -354,7 +355,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     @Override
     public void onApplied(Entry entry, Applied applied, LockTable table) {
-        show(table);
+        updateFeatureLevel(table);
         InFlightEntry own;
         boolean isLeader;
         lock.lock();
@@ -447,16 +448,16 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     @Override
     public void onReplaced(LockTable table) {
-        show(table);
+        updateFeatureLevel(table);
     }
 
-    private void show(LockTable table) {
-        level = new Level(table.featureLevel(), table.appliedIndex(), table.clockNanos());
+    private void updateFeatureLevel(LockTable table) {
+        level = new Level(table.featureLevel(), table.commandLevels(), table.appliedIndex(), table.clockNanos());
     }
 
     @Override
     public void onLeaderReady(long term, LockTable table) {
-        show(table);
+        updateFeatureLevel(table);
         InFlightEntry undecided;
         lock.lock();
         try {

@@ -41,7 +41,7 @@ public interface ReplicatedStore {
      * @param block how long to wait; after that the outcome is {@link Outcome.Queued}
      * @return the outcome
      */
-    CompletionStage<Answer<Outcome>> ask(Command.Once acquire, Duration block);
+    CompletionStage<Answer<Outcome>> acquire(Command.Once acquire, Duration block);
 
     /**
      * Reads the state on the leader. The result contains everything that was answered before this call: the read waits for the next log entry, which only the present leader can commit.

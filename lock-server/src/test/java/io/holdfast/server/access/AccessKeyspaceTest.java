@@ -7,15 +7,18 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.image.Changes;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
+import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.ChangeAccessRequest;
 import io.holdfast.v1.ChangeAccessRequest.SetPermissions;
 import io.holdfast.v1.ChangeAccessRequest.TokenChange;
 import io.holdfast.v1.ErrorReason;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +45,35 @@ class AccessKeyspaceTest {
         return AccessKeyspace.refusal((Outcome.KeyspaceReply) outcome)
                 .map(Map.Entry::getKey)
                 .orElse(null);
+    }
+
+    /** The log and snapshots contain messages of the public API, so these bytes must keep their meaning. */
+    @Test
+    void the_stored_form_of_changes_and_principals_stays() {
+        List<String> changes = List.of(
+                "0a0f 0a036f7073 12020805 120408031200", // permissions of ops: admin, acquire
+                "1a0c 0a036f7073 1205ff000a0d01", // add a token
+                "1a08 0a036f7073 120101", // add another one
+                "2208 0a036f7073 120101", // and remove it
+                "0a0b 0a0178 1206080112026f2f", // permissions of x: read o/
+                "0a03 0a0179", // permissions of y
+                "120179", // delete y
+                "2801"); // require credentials
+        for (String change : changes) {
+            Bytes command = new Bytes("1000 5ec2e7 " + bytes(change));
+            var unused = table.apply(
+                    new Position(table.appliedIndex() + 1, 0, 0), List.of(new Command.OnKeyspace("access", command)));
+        }
+
+        assertThat(AccessKeyspace.of(table).records())
+                .containsExactly(
+                        Map.entry("principal:ops", bytes("0a036f7073 12020805 12020803 1a0a0a05ff000a0d0110e807")),
+                        Map.entry("principal:x", bytes("0a0178 1206080112026f2f")),
+                        Map.entry("settings", "8 5ec2e7 true"));
+    }
+
+    private static String bytes(String hex) {
+        return Bytes.of(HexFormat.of().parseHex(hex.replace(" ", ""))).latin1();
     }
 
     private static ChangeAccessRequest.Builder rules(String name, Permission permission, String prefix) {

@@ -119,7 +119,7 @@ public final class PermissionCases {
                 .toCompletableFuture()
                 .join()
                 .value();
-        if (!(outcome instanceof Outcome.KeyspaceReply reply) || !reply.reply().isEmpty()) {
+        if (!(outcome instanceof Outcome.KeyspaceReply reply) || reply.reply().length() > 0) {
             throw new AssertionError(outcome.toString());
         }
         var unused = door.store.readStale(table -> {

@@ -50,7 +50,7 @@ class ConfigFileTest {
         assertThat(config.get(ConfigKeys.BIND_METRICS)).isEmpty();
         assertThat(config.get(ConfigKeys.TICK_MAX_STEP)).isEqualTo(Duration.ofSeconds(2));
         assertThat(config.get(ConfigKeys.MAX_ENTRY_BYTES)).isEqualTo(256 * 1024);
-        assertThat(config.values()).hasSize(ConfigKeys.all().size());
+        assertThat(config.values()).hasSize(ConfigKeys.all(Doors.ALL).size());
     }
 
     @Test
@@ -173,16 +173,19 @@ class ConfigFileTest {
                 "raft: {election-timeout-max: 61s}   | raft.election-timeout-max is \"61s\"; it must be 100ms to 60s",
                 "raft: {election-timeout-max: 500ms} | raft.election-timeout-max is \"500ms\"; it must be more than"
                         + " raft.election-timeout-min, which is 500ms",
-                "raft: {election-timeout-min: 800ms} | raft.election-timeout-max is its default; it must be more than"
+                "raft: {election-timeout-min: 800ms} | raft.election-timeout-max is not set; it must be more than"
                         + " raft.election-timeout-min, which is 800ms",
-                "tls: {certificate: holdfast.yaml}   | tls.key is its default; it must be a PEM file, because"
+                "tls: {certificate: holdfast.yaml}   | tls.key is not set; it must be a PEM file, because"
                         + " tls.certificate and tls.key must be set together",
-                "tls: {key: holdfast.yaml}           | tls.certificate is its default; it must be a PEM file, because"
+                "tls: {key: holdfast.yaml}           | tls.certificate is not set; it must be a PEM file, because"
                         + " tls.certificate and tls.key must be set together",
-                "tls: {client-ca: holdfast.yaml}     | tls.certificate is its default; it must be a PEM file, because"
+                "tls: {client-ca: holdfast.yaml}     | tls.certificate is not set; it must be a PEM file, because"
                         + " tls.ca and tls.client-ca need it",
                 "tls: {key: no.key}                  | tls.key is \"no.key\"; it must be a PEM file, or none; ",
                 "access: {tokens: nowhere}           | access.tokens is \"nowhere\"; it must be a file, or none; ",
+                "bind: {http: 'a:1', redis: 'a:1'}   | bind.http is \"a:1\"; it must be different from bind.redis",
+                "bind: {metrics: 'a:1', http: 'a:1'} | bind.http is \"a:1\"; it must be different from bind.metrics",
+                "bind: {redis: 'a:1', metrics: 'a:1'}| bind.redis is \"a:1\"; it must be different from bind.metrics",
                 "failover: {grace: 61s}              | failover.grace is \"61s\"; it must be 0s to 60s",
                 "proposer: {max-entry-commands: 0}   | proposer.max-entry-commands is \"0\"; it must be 1 to 16384",
                 "proposer: {max-entry-bytes: 2MiB}   | proposer.max-entry-bytes is \"2MiB\"; it must be 4KiB to 1MiB",

@@ -62,7 +62,7 @@ class ReadyConfigurationsTest {
     private static String reference() {
         StringBuilder text = new StringBuilder(HEAD);
         String group = "";
-        for (ConfigKey<?> key : ConfigKeys.all()) {
+        for (ConfigKey<?> key : ConfigKeys.all(Doors.ALL)) {
             int dot = key.name().indexOf('.');
             if (dot < 0) {
                 text.append('\n').append(comment("", explained(key)));
@@ -72,7 +72,7 @@ class ReadyConfigurationsTest {
                 }
                 group = key.name().substring(0, dot);
                 text.append('\n')
-                        .append(comment("", ConfigKeys.GROUPS.getOrDefault(group, "")))
+                        .append(comment("", explanation(group)))
                         .append(group)
                         .append(":\n");
             }
@@ -85,6 +85,14 @@ class ReadyConfigurationsTest {
                     .append('\n');
         }
         return text.toString();
+    }
+
+    private static String explanation(String group) {
+        return Doors.ALL.stream()
+                .filter(door -> door.name().equals(group))
+                .map(door -> "Settings of the port for " + door.protocol() + " clients (bind." + group + ").")
+                .findFirst()
+                .orElse(ConfigKeys.GROUPS.getOrDefault(group, ""));
     }
 
     private static String members() {

@@ -3,13 +3,14 @@ package io.holdfast.server.fuzz;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
-import io.holdfast.server.access.NodeKeyspaces;
+import io.holdfast.server.doors.NodeKeyspaces;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.time.Duration;
@@ -115,11 +116,12 @@ final class ApplyFuzzer {
         commands += outcomes.size();
         for (Outcome outcome : outcomes) {
             deferred += outcome.getClass().getSimpleName().equals("Deferred") ? 1 : 0;
-            if (outcome instanceof Outcome.KeyspaceReply it && it.reply().startsWith("-")) {
-                if (it.reply().startsWith("-ERR internal error")) {
-                    fail(it.reply());
+            if (outcome instanceof Outcome.KeyspaceReply it
+                    && it.reply().latin1().startsWith("-")) {
+                if (it.reply().latin1().startsWith("-ERR internal error")) {
+                    fail(it.reply().latin1());
                 }
-                boolean isRefused = it.reply().contains("nothing was changed");
+                boolean isRefused = it.reply().latin1().contains("nothing was changed");
                 refused += isRefused ? 1 : 0;
                 // Keys can expire in the same entry, so only those that remain are compared.
                 if (isRefused
@@ -137,10 +139,10 @@ final class ApplyFuzzer {
         int hash = 0;
         for (int i = 0; i < entry.size(); i++) {
             if (entry.get(i) instanceof Command.OnKeyspace on
-                    && !on.command().contains("holdfast.as")
+                    && !on.command().latin1().contains("holdfast.as")
                     && outcomes.get(i) instanceof Outcome.KeyspaceReply reply) {
-                hash = 31 * (31 * hash + reply.reply().hashCode())
-                        + reply.messages().hashCode();
+                hash = 31 * (31 * hash + reply.reply().latin1().hashCode())
+                        + reply.messages().stream().map(Bytes::latin1).toList().hashCode();
             }
         }
         return hash;
@@ -161,7 +163,7 @@ final class ApplyFuzzer {
         return entry.stream()
                 .limit(20)
                 .map(it -> it instanceof Command.OnKeyspace on
-                        ? on.command()
+                        ? on.command().latin1()
                         : it.getClass().getSimpleName())
                 .map(text -> text.substring(0, Math.min(300, text.length())))
                 .toList()

@@ -6,7 +6,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
-import io.holdfast.server.access.NodeKeyspaces;
+import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.server.proposer.ReplicatedStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,7 +79,7 @@ public final class FakeStore implements ReplicatedStore {
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> ask(Command.Once acquire, Duration block) {
+    public CompletionStage<Answer<Outcome>> acquire(Command.Once acquire, Duration block) {
         return ask((Command) acquire, block);
     }
 

@@ -12,6 +12,7 @@ import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.Identity;
 import io.holdfast.server.api.convert.WatchEncoder;
+import io.holdfast.server.config.Doors;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.routing.Cluster;
@@ -66,7 +67,8 @@ public final class TestDoor implements AutoCloseable {
                 timer,
                 timer,
                 new MetricCollectingServerInterceptor(new NodeMetrics().registry()),
-                security);
+                security,
+                Doors.ALL);
         try {
             hub.outOfTouch(Optional.empty());
             hub.start();

@@ -11,7 +11,7 @@ import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
-import io.holdfast.server.access.NodeKeyspaces;
+import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
 import java.time.Duration;
@@ -157,7 +157,7 @@ final class Bench implements EntryLog, Replica {
     }
 
     CompletableFuture<Answer<Outcome>> ask(Command.Once acquire, Duration block) {
-        return proposer.ask(acquire, block).toCompletableFuture();
+        return proposer.acquire(acquire, block).toCompletableFuture();
     }
 
     /** Holds the lock, committed. */

@@ -53,7 +53,7 @@ class DeferredCommandsTest {
     }
 
     private static String reply(CompletableFuture<Answer<Outcome>> answer) {
-        return ((Outcome.KeyspaceReply) answer.join().value()).reply();
+        return ((Outcome.KeyspaceReply) answer.join().value()).reply().latin1();
     }
 
     @Test

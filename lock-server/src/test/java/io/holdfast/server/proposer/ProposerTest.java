@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.LoggedEvent;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -108,7 +109,7 @@ class ProposerTest {
         roomy.send(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
         roomy.settle();
         roomy.commit();
-        Command large = new Command.OnKeyspace("redis", "x".repeat(100_000));
+        Command large = new Command.OnKeyspace("redis", new Bytes("x".repeat(100_000)));
 
         long accepted = Stream.generate(() -> roomy.submit(large))
                 .limit(400)

@@ -13,6 +13,7 @@ import static io.holdfast.statemachine.codec.CommonRecords.terms;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.holdfast.core.command.Command;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldTerms;
@@ -81,8 +82,9 @@ final class CommandCodec {
             case Command.Revoke it -> out.setRevoke(revoke(it));
             case Command.SetLimit it -> out.setSetLimit(setLimit(it));
             case Command.OnKeyspace it ->
-                out.setOnKeyspace(
-                        OnKeyspaceRecord.newBuilder().setKeyspace(it.keyspace()).setCommand(bytes(it.command())));
+                out.setOnKeyspace(OnKeyspaceRecord.newBuilder()
+                        .setKeyspace(it.keyspace())
+                        .setCommand(bytes(it.command().latin1())));
         }
         return out.build();
     }
@@ -385,7 +387,7 @@ final class CommandCodec {
     }
 
     private static Command onKeyspace(OnKeyspaceRecord on) {
-        return new Command.OnKeyspace(on.getKeyspace(), bytes(on.getCommand()));
+        return new Command.OnKeyspace(on.getKeyspace(), new Bytes(bytes(on.getCommand())));
     }
 
     private static OwnerRecord owner(LeaseOwner owner) {

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -144,7 +145,7 @@ class EntryCodecProperties {
                                 identified())
                         .as(Command.SetLimit::new),
                 Arbitraries.integers().between(1, 4).map(Command.RaiseFeatureLevel::new),
-                byteStrings().map(it -> new Command.OnKeyspace("redis", it)));
+                byteStrings().map(it -> new Command.OnKeyspace("redis", new Bytes(it))));
     }
 
     /** Strings with one byte in each character. */

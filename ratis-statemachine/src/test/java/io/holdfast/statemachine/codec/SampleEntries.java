@@ -2,6 +2,7 @@ package io.holdfast.statemachine.codec;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -44,7 +45,7 @@ final class SampleEntries {
         entries.put("3-raise-to-3", new Entry(-2, 17 * SECOND, List.of(raise(3))));
         entries.put("3-tick", new Entry(0x0a0b0c0d0e0f1011L, 17 * SECOND, 1_797_638_400_123L, List.of()));
         entries.put("3-close", new Entry(-2, 0, Long.MAX_VALUE, List.of(new Command.CloseSession(SESSION))));
-        Command onKeyspace = new Command.OnKeyspace("redis", "3:get1:\0\u00ff");
+        Command onKeyspace = new Command.OnKeyspace("redis", new Bytes("3:get1:\0\u00ff"));
         entries.put("4-on-keyspace", new Entry(-2, 17 * SECOND, 1_797_638_400_123L, List.of(onKeyspace)));
         entries.put("4-raise-to-4", new Entry(-2, 17 * SECOND, List.of(raise(4))));
         commandsWithPrincipal()

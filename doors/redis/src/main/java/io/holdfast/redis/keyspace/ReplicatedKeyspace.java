@@ -9,6 +9,8 @@ import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
@@ -34,6 +36,11 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         }
 
         @Override
+        public int featureLevel() {
+            return FeatureLevel.KEYSPACES;
+        }
+
+        @Override
         public Loader loader(KeyspaceLocks locks) {
             Keyspace keyspace = new Keyspace(KeyspaceLimits.DEFAULT, new LockHolds(locks));
             return new Loader() {
@@ -44,7 +51,6 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
 
                 @Override
                 public HostedKeyspace finish() {
-
                     return new ReplicatedKeyspace(keyspace);
                 }
             };
@@ -63,8 +69,8 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
      * @param command its name and arguments
      * @return the encoded command
      */
-    public static String encode(List<String> command) {
-        return KeyRecord.join(command);
+    public static Bytes encode(List<String> command) {
+        return new Bytes(KeyRecord.join(command));
     }
 
     /**
@@ -91,17 +97,12 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
      * @param reply the reply for the client
      * @return the encoded reply
      */
-    public static String encodeReply(RedisReply reply) {
-        return ReplyEncoding.encode(reply);
+    public static Bytes encodeReply(RedisReply reply) {
+        return Bytes.replacingInvalid(ReplyEncoding.encode(reply)); // an error can quote the name of a principal
     }
 
-    /**
-     * Tells whether a command or script was refused because of a limit of the cluster.
-     *
-     * @param reply its encoded reply
-     * @return whether it was; false for a transaction
-     */
-    public static boolean isOverLimit(String reply) {
+    /** {@return whether an encoded reply refuses a command or script because of a limit; false for a transaction} */
+    private static boolean isOverLimit(String reply) {
         return reply.startsWith("-ERR " + Keyspace.LIMIT_REACHED)
                 || reply.startsWith("-" + Keyspace.STORE_FULL)
                 || reply.startsWith("-" + Keyspace.SCRIPT_REFUSED + Keyspace.LIMIT_REACHED);
@@ -113,8 +114,8 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
      * @param reply the encoded reply
      * @return the reply for the client
      */
-    public static RedisReply decodeReply(String reply) {
-        return ReplyEncoding.decode(reply);
+    public static RedisReply decodeReply(Bytes reply) {
+        return ReplyEncoding.decode(reply.latin1());
     }
 
     /**
@@ -123,16 +124,16 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
      * @param message the encoded message
      * @return the message for subscribers
      */
-    public static PublishedMessage decodeMessage(String message) {
-        List<String> parts = KeyRecord.split(message);
+    public static PublishedMessage decodeMessage(Bytes message) {
+        List<String> parts = KeyRecord.split(message.latin1());
         return new PublishedMessage(parts.get(0), parts.get(1));
     }
 
     @Override
-    public Outcome.KeyspaceReply execute(long leaseTimeNanos, String command, Budget budget) {
+    public Outcome.KeyspaceReply execute(long leaseTimeNanos, Bytes command, Budget budget) {
         Keyspace.Result result;
         try {
-            result = keyspace.execute(leaseTimeNanos, KeyRecord.split(command), budget);
+            result = keyspace.execute(leaseTimeNanos, KeyRecord.split(command.latin1()), budget);
         } catch (RuntimeException e) {
             // A bug. It happens on every node, and must not stop all of them at this log entry.
             result = new Keyspace.Result(
@@ -140,17 +141,20 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
                             "ERR internal error: " + e.getClass().getSimpleName()),
                     List.of());
         }
+        Bytes reply = encodeReply(result.reply());
         return new Outcome.KeyspaceReply(
-                ReplyEncoding.encode(result.reply()),
+                reply,
                 result.messages().stream()
-                        .map(it -> KeyRecord.join(List.of(it.channel(), it.text())))
-                        .toList());
+                        .map(it -> Bytes.replacingInvalid(KeyRecord.join(List.of(it.channel(), it.text()))))
+                        .toList(),
+                isOverLimit(reply.latin1()));
     }
 
     @Override
-    public boolean isFromHolder(String command) {
+    public boolean isFromHolder(Bytes command) {
         try {
-            return command.length() <= HolderCommands.MAX_BYTES && keyspace.isFromHolder(KeyRecord.split(command));
+            return command.length() <= HolderCommands.MAX_BYTES
+                    && keyspace.isFromHolder(KeyRecord.split(command.latin1()));
         } catch (RuntimeException e) {
             return false; // a malformed command, for which execute replies with an error
         }

@@ -3,6 +3,7 @@ package io.holdfast.redis.server;
 import static io.holdfast.redis.server.ServerCommands.bulk;
 
 import io.holdfast.core.keyspace.Budget;
+import io.holdfast.door.ConnectionLimits;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.RedisCommand;
 import io.holdfast.redis.server.ReplyQueue.PendingReply;
@@ -88,7 +89,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
 
     private static final AtomicLong LAST_ID = new AtomicLong();
 
-    private final RedisDoor.Options options;
+    private final int maxRequestBytes;
     private final CommandSubmitter commands;
     private final Subscriptions subscriptions;
     private final long id = LAST_ID.incrementAndGet();
@@ -97,7 +98,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     private final Deque<List<String>> inbox = new ArrayDeque<>();
 
     private final ReplyQueue replies;
-    private final BufferAccount account;
+    private final ConnectionLimits limits;
 
     private final Set<String> channels = new TreeSet<>();
     private final Set<String> patterns = new TreeSet<>();
@@ -126,10 +127,10 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     private boolean closing;
 
     ClientConnection(
-            RedisDoor.Options options, CommandSubmitter commands, Subscriptions subscriptions, BufferAccount account) {
-        this.account = account;
-        this.replies = new ReplyQueue(account);
-        this.options = options;
+            int maxRequestBytes, CommandSubmitter commands, Subscriptions subscriptions, ConnectionLimits limits) {
+        this.limits = limits;
+        this.replies = new ReplyQueue(limits);
+        this.maxRequestBytes = maxRequestBytes;
         this.commands = commands;
         this.subscriptions = subscriptions;
         authenticated = commands.isAuthenticated();
@@ -197,11 +198,11 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             sendReplies();
         } while (canRun());
         long heldBytes = commandBytes + queuedBytes + subscribedBytes + watchedBytes + name.length();
-        account.add(heldBytes - reportedBytes);
+        limits.add(heldBytes - reportedBytes);
         reportedBytes = heldBytes;
         boolean hasRoom = inbox.size() + replies.size() < ReplyQueue.MAX_PENDING
                 && commandBytes < MAX_COMMAND_BYTES
-                && (inbox.isEmpty() || !account.isScarce());
+                && (inbox.isEmpty() || !limits.isScarce());
         context()
                 .channel()
                 .config()
@@ -261,9 +262,9 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         commands.submit(command).whenComplete((reply, problem) -> {
             // The reply counts also while it waits for the thread of the connection.
             long replyBytes = problem == null ? RedisReply.bytes(reply) : 0;
-            account.add(replyBytes);
+            limits.add(replyBytes);
             Runnable end = () -> {
-                account.add(-replyBytes);
+                limits.add(-replyBytes);
                 commandBytes -= bytes;
                 // A closed connection must not collect the replies to its remaining commands.
                 if (problem != null || !context().channel().isActive()) {
@@ -613,11 +614,11 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         }
         transactionBytes +=
                 words.stream().mapToLong(word -> word.length() + 16L).sum();
-        if (transactionBytes > options.maxRequestBytes()) {
+        if (transactionBytes > maxRequestBytes) {
             transactionFailed = true;
             queue.clear();
-            options.limits().tooLarge();
-            throw new CommandException("ERR transaction too large: at most " + options.maxRequestBytes() + " bytes");
+            limits.tooLarge();
+            throw new CommandException("ERR transaction too large: at most " + maxRequestBytes + " bytes");
         }
         queue.add(words);
         queuedBytes += RequestDecoder.bytes(words);
@@ -775,9 +776,9 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             return;
         }
         long bytes = NAME_BYTES + RedisReply.bytes(message);
-        account.add(bytes);
+        limits.add(bytes);
         context().executor().execute(() -> {
-            account.add(-bytes);
+            limits.add(-bytes);
             boolean isReading = context().channel().isWritable() && replies.size() <= 2 * ReplyQueue.MAX_PENDING;
             if (!isReading || !commands.isAuthenticated() || !commands.canSubscribe(channel)) {
                 close();

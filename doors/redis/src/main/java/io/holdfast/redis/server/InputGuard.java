@@ -1,10 +1,12 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.door.ConnectionLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;
 import io.netty.util.concurrent.ScheduledFuture;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -18,22 +20,19 @@ final class InputGuard extends ChannelInboundHandlerAdapter {
     /** Most bytes without a complete message. Contents of strings are messages as soon as they arrive. */
     static final int MAX_LINE = 64 * 1024;
 
+    /** The time for a command, and for authentication. Enough for a person who types into {@code redis-cli}. */
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
+
     private final RequestDecoder requests;
-    private final RedisDoor.Options options;
     private final BooleanSupplier isAuthenticated;
-    private final BufferAccount account;
+    private final ConnectionLimits limits;
     private long unreadBytes;
     private @Nullable ScheduledFuture<?> loginCheck;
     private @Nullable ScheduledFuture<?> commandCheck;
 
-    InputGuard(
-            RequestDecoder requests,
-            RedisDoor.Options options,
-            BooleanSupplier isAuthenticated,
-            BufferAccount account) {
-        this.account = account;
+    InputGuard(RequestDecoder requests, BooleanSupplier isAuthenticated, ConnectionLimits limits) {
+        this.limits = limits;
         this.requests = requests;
-        this.options = options;
         this.isAuthenticated = isAuthenticated;
     }
 
@@ -58,10 +57,10 @@ final class InputGuard extends ChannelInboundHandlerAdapter {
         if (requests.messages() != messagesBefore) {
             unreadBytes = 0;
         } else if (unreadBytes > MAX_LINE) {
-            options.limits().tooLarge();
+            limits.tooLarge();
             context.fireExceptionCaught(new DecoderException("too big inline request"));
         }
-        account.add(unreadBytes - bytesBefore);
+        limits.add(unreadBytes - bytesBefore);
         if (commandCheck == null) {
             checkCommandLater(context);
         }
@@ -94,13 +93,12 @@ final class InputGuard extends ChannelInboundHandlerAdapter {
     }
 
     private ScheduledFuture<?> afterTimeout(ChannelHandlerContext context, Runnable check) {
-        return context.executor().schedule(check, options.timeout().toNanos(), TimeUnit.NANOSECONDS);
+        return context.executor().schedule(check, TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private void refuse(ChannelHandlerContext context, String reason) {
-        options.limits().tooSlow();
-        context.fireExceptionCaught(
-                new DecoderException(reason + " within " + options.timeout().toMillis() + " ms"));
+        limits.tooSlow();
+        context.fireExceptionCaught(new DecoderException(reason + " within " + TIMEOUT.toMillis() + " ms"));
     }
 
     @Override

@@ -1,128 +1,78 @@
 package io.holdfast.redis.server;
 
-import io.netty.bootstrap.ServerBootstrap;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFactory;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelInitializer;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.ServerChannel;
-import io.netty.channel.WriteBufferWaterMark;
-import io.netty.channel.nio.NioEventLoopGroup;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.handler.codec.redis.FixedRedisMessagePool;
-import io.netty.handler.codec.redis.RedisDecoder;
-import io.netty.handler.ssl.SslContext;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.holdfast.core.keyspace.KeyspaceType;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.DoorContext;
+import io.holdfast.door.DoorSetting;
+import io.holdfast.door.FrontDoor;
+import io.holdfast.door.OpenDoor;
+import io.holdfast.redis.keyspace.ReplicatedKeyspace;
+import io.holdfast.redis.value.RedisReply;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
-import java.time.Duration;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
-/** A server for Redis clients. */
-public final class RedisDoor implements AutoCloseable {
-    /** Enough for a person who types a password into {@code redis-cli}. */
-    public static final Duration USUAL_TIMEOUT = Duration.ofSeconds(30);
+/** The front door for Redis clients. */
+public final class RedisDoor implements FrontDoor {
+    private static final DoorSetting<Long> MAX_COMMAND_BYTES =
+            new DoorSetting.Size("max-command-bytes", "64KiB", "1KiB", "1MiB", """
+            Maximum size of a command or transaction of a Redis client, and at most proposer.max-entry-bytes. Each one is
+            written to the disks of all members, so large ones delay the locks of all clients.""");
 
-    private static final int THREADS = 2;
+    private static final DoorSetting<Optional<Path>> PASSWORD_FILE = new DoorSetting.OptionalFile("password-file", """
+            A file whose first line is a password for Redis clients, which send it with AUTH and can then use all keys.
+            Clients can send an access token instead, if there are any.""");
 
-    /** A connection stops reading above the first number of bytes that wait to be sent, until the second is reached. */
-    private static final WriteBufferWaterMark OUTPUT = new WriteBufferWaterMark(256 << 10, 4 << 20);
+    /** Creates the door, which has no state of its own. */
+    public RedisDoor() {}
 
-    private final EventLoopGroup threads;
-    private final Channel channel;
-
-    private RedisDoor(EventLoopGroup threads, Channel channel) {
-        this.threads = threads;
-        this.channel = channel;
-    }
-
-    /**
-     * How to serve.
-     *
-     * @param address where to listen; port 0 for any free one
-     * @param socket creates the socket that accepts connections, and can limit their number
-     * @param maxRequestBytes most bytes of one command or transaction
-     * @param timeout how long a client can take to complete a command, and to authenticate if it must
-     * @param limits is told when a client reaches a limit
-     * @param tls encrypts the connections; empty if clients connect without TLS
-     */
-    public record Options(
-            InetSocketAddress address,
-            ChannelFactory<? extends ServerChannel> socket,
-            int maxRequestBytes,
-            Duration timeout,
-            LimitListener limits,
-            Optional<SslContext> tls) {
-        /**
-         * Makes options with the usual limits and without TLS.
-         *
-         * @param address where to listen
-         * @return the options
-         */
-        public static Options at(InetSocketAddress address) {
-            return new Options(
-                    address, NioServerSocketChannel::new, 1 << 20, USUAL_TIMEOUT, LimitListener.NONE, Optional.empty());
-        }
-    }
-
-    /**
-     * Starts a server.
-     *
-     * @param options how to serve
-     * @param commands returns what runs the commands of a new connection from an address
-     * @param subscriptions who receives published messages
-     * @return the server, which accepts connections
-     * @throws IOException if the address cannot be used
-     */
-    public static RedisDoor start(
-            Options options, Function<SocketAddress, ? extends CommandSubmitter> commands, Subscriptions subscriptions)
-            throws IOException {
-        EventLoopGroup threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory("redis", true));
-        ServerBootstrap bootstrap = new ServerBootstrap()
-                .group(threads)
-                .channelFactory(options.socket())
-                .childOption(ChannelOption.TCP_NODELAY, true)
-                .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, OUTPUT)
-                .childHandler(new ChannelInitializer<Channel>() {
-                    @Override
-                    protected void initChannel(Channel client) {
-                        options.tls().ifPresent(tls -> client.pipeline().addLast(tls.newHandler(client.alloc())));
-                        addHandlers(client, options, commands.apply(client.remoteAddress()), subscriptions);
-                    }
-                });
-        ChannelFuture bound = bootstrap.bind(options.address()).awaitUninterruptibly();
-        if (!bound.isSuccess()) {
-            var unused = threads.shutdownGracefully();
-            throw new IOException("cannot listen on " + options.address(), bound.cause());
-        }
-        return new RedisDoor(threads, bound.channel());
-    }
-
-    /** Makes a channel speak the Redis protocol. */
-    static void addHandlers(Channel client, Options options, CommandSubmitter commands, Subscriptions subscriptions) {
-        BufferAccount account = options.limits().openAccount(client);
-        RequestDecoder requests = new RequestDecoder(options.maxRequestBytes(), options.limits(), account);
-        client.pipeline()
-                .addLast(new InputGuard(requests, options, commands::isAuthenticated, account))
-                .addLast(new RedisDecoder(InputGuard.MAX_LINE, FixedRedisMessagePool.INSTANCE, true))
-                .addLast(requests)
-                .addLast(new ClientConnection(options, commands, subscriptions, account));
-    }
-
-    /** {@return the port on which the server listens} */
-    public int port() {
-        return ((InetSocketAddress) channel.localAddress()).getPort();
-    }
-
-    /** Closes the port and all connections. */
     @Override
-    public void close() {
-        channel.close().syncUninterruptibly();
-        threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    public KeyspaceType keyspace() {
+        return ReplicatedKeyspace.TYPE;
+    }
+
+    @Override
+    public String protocol() {
+        return "Redis";
+    }
+
+    @Override
+    public int portOffset() {
+        return 20;
+    }
+
+    @Override
+    public List<DoorSetting<?>> settings() {
+        return List.of(MAX_COMMAND_BYTES, PASSWORD_FILE);
+    }
+
+    @Override
+    public Bytes refuse(Refusal refusal, String message) {
+        return ReplicatedKeyspace.encodeReply(new RedisReply.ErrorReply(
+                switch (refusal) {
+                    case NOT_AUTHENTICATED -> "NOAUTH Authentication required.";
+                    case OVER_LIMIT -> "ERR " + message;
+                    // Redis replies with the same code while it starts, so clients know that they can try again.
+                    case UNAVAILABLE -> "LOADING " + message;
+                }));
+    }
+
+    @Override
+    public OpenDoor open(DoorContext node) throws IOException {
+        Optional<Path> file = node.get(PASSWORD_FILE);
+        return new RedisConnections(
+                Math.min(node.maxCommandBytes(), node.get(MAX_COMMAND_BYTES).intValue()),
+                file.isEmpty() ? Optional.empty() : Optional.of(password(file.get())));
+    }
+
+    private static String password(Path file) throws IOException {
+        List<String> lines = Files.readAllLines(file);
+        if (lines.isEmpty() || lines.getFirst().isBlank()) {
+            throw new IOException(
+                    "redis.password-file: the first line of " + file + " is empty; it must be the password");
+        }
+        return lines.getFirst().strip();
     }
 }

@@ -1,5 +1,6 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.door.ConnectionLimits;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
@@ -29,7 +30,7 @@ final class ReplyQueue {
     /** Bytes after which a buffer with replies is sent. */
     private static final int OUTPUT_CHUNK = 64 << 10;
 
-    private final BufferAccount account;
+    private final ConnectionLimits limits;
     private final Deque<PendingReply> pending = new ArrayDeque<>();
     private int window = FIRST_WINDOW;
     private int unknown;
@@ -55,12 +56,12 @@ final class ReplyQueue {
             reply = result;
             bytes = RedisReply.bytes(result);
             knownBytes += bytes;
-            account.add(bytes);
+            limits.add(bytes);
         }
     }
 
-    ReplyQueue(BufferAccount account) {
-        this.account = account;
+    ReplyQueue(ConnectionLimits limits) {
+        this.limits = limits;
     }
 
     int size() {
@@ -116,8 +117,8 @@ final class ReplyQueue {
             }
             knownBytes -= freed;
             long unsent = output.capacity();
-            account.add(unsent - freed);
-            ChannelFuture sent = context.write(output).addListener(done -> account.add(-unsent));
+            limits.add(unsent - freed);
+            ChannelFuture sent = context.write(output).addListener(done -> limits.add(-unsent));
             written = true;
             if (close) {
                 sent.addListener(ChannelFutureListener.CLOSE);

@@ -1,5 +1,6 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.door.ConnectionLimits;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;
@@ -23,8 +24,7 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
     private static final int WORD_BYTES = 48;
 
     private final int maxBytes;
-    private final LimitListener limits;
-    private final BufferAccount account;
+    private final ConnectionLimits limits;
     private List<String> words = new ArrayList<>();
     private final StringBuilder word = new StringBuilder();
     private long missingWords;
@@ -43,10 +43,9 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
 
     private long commands;
 
-    RequestDecoder(int maxBytes, LimitListener limits, BufferAccount account) {
-        this.account = account;
-        this.maxBytes = maxBytes;
+    RequestDecoder(int maxBytes, ConnectionLimits limits) {
         this.limits = limits;
+        this.maxBytes = maxBytes;
     }
 
     /** {@return the number of complete commands so far} */
@@ -79,7 +78,7 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        account.add(heldBytes - reportedBytes);
+        limits.add(heldBytes - reportedBytes);
         reportedBytes = heldBytes;
         context.fireChannelReadComplete();
     }

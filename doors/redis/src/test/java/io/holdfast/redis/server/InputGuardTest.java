@@ -3,15 +3,12 @@ package io.holdfast.redis.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.door.ConnectionLimits;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
-import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -21,9 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which slow and idle clients are disconnected, in virtual time. */
-class InputGuardTest implements CommandSubmitter, LimitListener {
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-
+class InputGuardTest implements CommandSubmitter, ConnectionLimits {
     private final EmbeddedChannel channel = new EmbeddedChannel(false, false);
     private CompletableFuture<RedisReply> reply = CompletableFuture.completedFuture(RedisReply.OK);
     private boolean isAuthenticated = true;
@@ -50,10 +45,11 @@ class InputGuardTest implements CommandSubmitter, LimitListener {
         tooSlow++;
     }
 
+    @Override
+    public void add(long bytes) {}
+
     private void connect() throws Exception {
-        RedisDoor.Options options = new RedisDoor.Options(
-                new InetSocketAddress(0), NioServerSocketChannel::new, 1_000, TIMEOUT, this, Optional.empty());
-        RedisDoor.addHandlers(channel, options, this, new Subscriptions());
+        RedisConnections.addHandlers(channel, 1_000, this, this, new Subscriptions());
         channel.freezeTime();
         channel.register();
     }

@@ -8,16 +8,12 @@ import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,24 +24,14 @@ class RedisDoorTest {
     private static final int MAX_REQUEST = 100_000;
 
     private final Subscriptions subscriptions = new Subscriptions();
-    private RedisDoor door;
+    private TestServer door;
 
-    RedisDoorTest() throws IOException {
+    RedisDoorTest() {
         door = start(new InMemoryCommands(subscriptions));
     }
 
-    private RedisDoor start(CommandSubmitter commands) throws IOException {
-        InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        return RedisDoor.start(
-                new RedisDoor.Options(
-                        address,
-                        NioServerSocketChannel::new,
-                        MAX_REQUEST,
-                        RedisDoor.USUAL_TIMEOUT,
-                        LimitListener.NONE,
-                        Optional.empty()),
-                client -> commands,
-                subscriptions);
+    private TestServer start(CommandSubmitter commands) {
+        return new TestServer(MAX_REQUEST, commands, subscriptions);
     }
 
     @AfterEach
@@ -166,7 +152,7 @@ class RedisDoorTest {
     void a_waiting_lock_command_tries_again_when_the_lock_is_released() {
         InMemoryCommands commands = new InMemoryCommands(subscriptions);
         EmbeddedChannel waiter = new EmbeddedChannel(); // runs no task that is due later
-        RedisDoor.addHandlers(waiter, RedisDoor.Options.at(new InetSocketAddress(0)), commands, subscriptions);
+        RedisConnections.addHandlers(waiter, 1 << 20, bytes -> {}, commands, subscriptions);
         commands.submit(List.of("SET", "lock", "a"));
         waiter.writeInbound(
                 Unpooled.copiedBuffer("HOLDFAST.LOCK lock b PX 60000 WAIT 60000\r\n", StandardCharsets.US_ASCII));
@@ -205,7 +191,7 @@ class RedisDoorTest {
         WithPassword commands = new WithPassword(new InMemoryCommands(subscriptions));
         commands.login("default", "secret");
         EmbeddedChannel subscriber = new EmbeddedChannel();
-        RedisDoor.addHandlers(subscriber, RedisDoor.Options.at(new InetSocketAddress(0)), commands, subscriptions);
+        RedisConnections.addHandlers(subscriber, 1 << 20, bytes -> {}, commands, subscriptions);
         subscriber.writeInbound(Unpooled.copiedBuffer("SUBSCRIBE free\r\n", StandardCharsets.US_ASCII));
         subscriptions.publish("free", "1");
         subscriber.runPendingTasks();

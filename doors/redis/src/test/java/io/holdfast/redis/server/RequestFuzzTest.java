@@ -5,11 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -68,18 +65,11 @@ class RequestFuzzTest {
             assertThat(command.stream().mapToInt(String::length).sum()).isLessThanOrEqualTo(InputGuard.MAX_LINE);
             return keyspace.submit(command);
         };
-        RedisDoor.Options options = new RedisDoor.Options(
-                new InetSocketAddress(0),
-                NioServerSocketChannel::new,
-                MAX_REQUEST,
-                RedisDoor.USUAL_TIMEOUT,
-                LimitListener.NONE,
-                Optional.empty());
         for (int seed = 0; seed < inputs; seed++) {
             Random random = new Random(seed);
             String input = input(random);
             EmbeddedChannel channel = new EmbeddedChannel();
-            RedisDoor.addHandlers(channel, options, commands, subscriptions);
+            RedisConnections.addHandlers(channel, MAX_REQUEST, unused -> {}, commands, subscriptions);
             for (int at = 0; at < input.length() && channel.isOpen(); ) {
                 int end = Math.min(input.length(), at + 1 + random.nextInt(random.nextBoolean() ? 5 : 500));
                 channel.writeInbound(Unpooled.copiedBuffer(input.substring(at, end), StandardCharsets.ISO_8859_1));
@@ -102,16 +92,10 @@ class RequestFuzzTest {
     @Test
     void a_line_without_end_is_not_kept_in_memory() {
         Subscriptions subscriptions = new Subscriptions();
-        RedisDoor.Options options = new RedisDoor.Options(
-                new InetSocketAddress(0),
-                NioServerSocketChannel::new,
-                MAX_REQUEST,
-                RedisDoor.USUAL_TIMEOUT,
-                LimitListener.NONE,
-                Optional.empty());
         for (String start : List.of("$", "*", "GET ", "*1\r\n$")) {
             EmbeddedChannel channel = new EmbeddedChannel();
-            RedisDoor.addHandlers(channel, options, new InMemoryCommands(subscriptions), subscriptions);
+            RedisConnections.addHandlers(
+                    channel, MAX_REQUEST, unused -> {}, new InMemoryCommands(subscriptions), subscriptions);
             channel.writeInbound(Unpooled.copiedBuffer(start, StandardCharsets.ISO_8859_1));
             int sent = 0;
             while (channel.isOpen() && sent < 10 * InputGuard.MAX_LINE) {

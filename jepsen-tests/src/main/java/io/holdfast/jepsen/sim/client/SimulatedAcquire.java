@@ -36,7 +36,7 @@ record SimulatedAcquire(
         long endNanos = client.host.nanoTime() + leftNanos;
         Duration block =
                 Duration.ofMillis(leftNanos == 0 ? 0 : LockAcquirer.blockMillis(ttlNanos / 1_000_000, leftNanos));
-        client.router.<Outcome>send(store -> store.ask(acquire, block), block.toNanos(), end -> {
+        client.router.<Outcome>send(store -> store.acquire(acquire, block), block.toNanos(), end -> {
             switch (end) {
                 case SimulatedRouter.End.Answered<Outcome> it
                 when it.answer() instanceof Outcome.Queued -> {

@@ -1,8 +1,7 @@
-package io.holdfast.server.redis;
+package io.holdfast.server.doors;
 
 import io.grpc.Context;
-import io.holdfast.redis.keyspace.ReplicatedKeyspace;
-import io.holdfast.redis.value.RedisReply;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.v1.ErrorReason;
 import java.util.ArrayList;
@@ -27,13 +26,9 @@ final class OrderedCommands {
     /** Maximum size of the commands that are sent together, unless one alone is larger. */
     private static final int MAX_BATCH_BYTES = 128 << 10;
 
-    /** Redis replies with the same code while it starts, so clients know that they can try again. */
-    private static final RedisReply NOT_READY =
-            new RedisReply.ErrorReply("LOADING the cluster cannot execute commands now; try again later");
-
-    private final Function<String, CompletionStage<String>> thisNode;
-    private final Function<List<String>, CompletionStage<List<String>>> leader;
-    private final int maxCommandBytes;
+    private final Function<Bytes, CompletionStage<Bytes>> thisNode;
+    private final Function<List<Bytes>, CompletionStage<List<Bytes>>> leader;
+    private final Bytes notReady;
 
     // Guards the fields below.
     private final ReentrantLock lock = new ReentrantLock();
@@ -46,37 +41,32 @@ final class OrderedCommands {
     private boolean isSending;
     private boolean isBroken;
 
-    private record Pending(long number, String command, Context context, CompletableFuture<RedisReply> reply) {}
+    private record Pending(long number, Bytes command, Context context, CompletableFuture<Bytes> reply) {}
 
     /**
      * Creates it for a new connection.
      *
      * @param thisNode executes an encoded command if this node leads, and returns its encoded reply
      * @param leader executes encoded commands on the leader, and returns their encoded replies
-     * @param maxCommandBytes maximum size of one encoded command
+     * @param notReady the reply to a command that had no effect
      */
     OrderedCommands(
-            Function<String, CompletionStage<String>> thisNode,
-            Function<List<String>, CompletionStage<List<String>>> leader,
-            int maxCommandBytes) {
+            Function<Bytes, CompletionStage<Bytes>> thisNode,
+            Function<List<Bytes>, CompletionStage<List<Bytes>>> leader,
+            Bytes notReady) {
         this.thisNode = thisNode;
         this.leader = leader;
-        this.maxCommandBytes = maxCommandBytes;
+        this.notReady = notReady;
     }
 
     /**
-     * Submits a command, see {@link io.holdfast.redis.server.CommandSubmitter#submit}.
+     * Submits a command, see {@link io.holdfast.door.DoorClient#submit}.
      *
      * @param context the context in which it is sent to the leader
      */
-    CompletionStage<RedisReply> submit(List<String> command, Context context) {
-        String encoded = ReplicatedKeyspace.encode(command);
-        if (encoded.length() > maxCommandBytes) {
-            return CompletableFuture.completedFuture(
-                    new RedisReply.ErrorReply("ERR command too large: at most " + maxCommandBytes + " bytes"));
-        }
+    CompletionStage<Bytes> submit(Bytes encoded, Context context) {
         Pending pending;
-        CompletionStage<String> answer = null;
+        CompletionStage<Bytes> answer = null;
         lock.lock();
         try {
             pending = new Pending(++lastNumber, encoded, context, new CompletableFuture<>());
@@ -98,7 +88,7 @@ final class OrderedCommands {
     }
 
     /** Replies to a command that this node got. If it does not lead, the command is sent to the leader instead. */
-    private void endedHere(Pending pending, @Nullable String reply, @Nullable Throwable failure) {
+    private void endedHere(Pending pending, @Nullable Bytes reply, @Nullable Throwable failure) {
         boolean isForLeader = failure != null && hadNoEffect(failure) && !isOverloaded(failure);
         lock.lock();
         try {
@@ -114,16 +104,16 @@ final class OrderedCommands {
             lock.unlock();
         }
         if (reply != null) {
-            pending.reply.complete(ReplicatedKeyspace.decodeReply(reply));
+            pending.reply.complete(reply);
         } else if (!isForLeader) {
             fail(pending, Objects.requireNonNull(failure));
         }
         sendNext();
     }
 
-    private static void fail(Pending pending, Throwable failure) {
+    private void fail(Pending pending, Throwable failure) {
         if (hadNoEffect(failure)) {
-            pending.reply.complete(NOT_READY);
+            pending.reply.complete(notReady);
         } else {
             pending.reply.completeExceptionally(failure);
         }
@@ -145,7 +135,7 @@ final class OrderedCommands {
             }
             for (int i = 0; i < batch.size(); i++) {
                 if (failure == null) {
-                    batch.get(i).reply.complete(ReplicatedKeyspace.decodeReply(replies.get(i)));
+                    batch.get(i).reply.complete(replies.get(i));
                 } else {
                     fail(batch.get(i), failure);
                 }
@@ -154,7 +144,7 @@ final class OrderedCommands {
         });
     }
 
-    private CompletionStage<List<String>> send(List<Pending> batch) {
+    private CompletionStage<List<Bytes>> send(List<Pending> batch) {
         Context context = batch.getFirst().context;
         Context before = context.attach();
         try {
@@ -195,7 +185,7 @@ final class OrderedCommands {
             lock.unlock();
         }
         // Leadership was lost and won again between two commands, and only the later one was executed.
-        tooLate.forEach(it -> it.reply.complete(NOT_READY));
+        tooLate.forEach(it -> it.reply.complete(notReady));
         refused.forEach(it -> it.reply.completeExceptionally(
                 new IllegalStateException("the outcome of an earlier command is unknown")));
         return batch;

@@ -1,4 +1,4 @@
-package io.holdfast.server.redis;
+package io.holdfast.server.doors;
 
 import com.google.protobuf.ListValue;
 import com.google.protobuf.Value;
@@ -10,8 +10,8 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
-import io.holdfast.redis.keyspace.ReplicatedKeyspace;
-import io.holdfast.redis.value.RedisReply;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.FrontDoor;
 import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.net.ConnectionBuffers;
@@ -20,66 +20,80 @@ import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.ErrorReason;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the commands of Redis clients on the leader, in their order.
+ * Executes the commands of one door on the leader, in their order.
  *
  * <p>A node that does not lead forwards them. The method for this is not part of the public API.
  */
-public final class RedisEndpoint implements BindableService {
-    /** The name of the service. */
-    public static final String SERVICE = "holdfast.internal.RedisService";
-
-    /** The request is a list of encoded commands, the response the list of their encoded replies. */
-    private static final MethodDescriptor<ListValue, ListValue> EXECUTE = MethodDescriptor.newBuilder(
-                    ProtoUtils.marshaller(ListValue.getDefaultInstance()),
-                    ProtoUtils.marshaller(ListValue.getDefaultInstance()))
-            .setType(MethodDescriptor.MethodType.UNARY)
-            .setFullMethodName(MethodDescriptor.generateFullMethodName(SERVICE, "Execute"))
-            .build();
+public final class DoorEndpoint implements BindableService {
+    /** How the names of the services of all doors begin. */
+    public static final String SERVICE_PREFIX = "holdfast.internal.";
 
     /** The limit for the replies to forwarded commands, which wait until the last command of their call has run. */
     private static final long MAX_COLLECTED_BYTES = 16L << 20;
 
     private final ConnectionBuffers collected = new ConnectionBuffers(MAX_COLLECTED_BYTES);
+    private final FrontDoor door;
+
+    /** The request is a list of encoded commands, the response the list of their encoded replies. */
+    private final MethodDescriptor<ListValue, ListValue> execute;
+
     private final ReplicatedStore store;
     private final LeaderRouter router;
 
-    public RedisEndpoint(ReplicatedStore store, LeaderRouter router) {
+    public DoorEndpoint(FrontDoor door, ReplicatedStore store, LeaderRouter router) {
+        String name = door.name();
+        String service = SERVICE_PREFIX + Character.toUpperCase(name.charAt(0)) + name.substring(1) + "Service";
+        this.door = door;
+        this.execute = MethodDescriptor.newBuilder(
+                        ProtoUtils.marshaller(ListValue.getDefaultInstance()),
+                        ProtoUtils.marshaller(ListValue.getDefaultInstance()))
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName(MethodDescriptor.generateFullMethodName(service, "Execute"))
+                .build();
         this.store = store;
         this.router = router;
     }
 
+    /** {@return the door whose commands it executes} */
+    public FrontDoor door() {
+        return door;
+    }
+
     @Override
     public ServerServiceDefinition bindService() {
-        return ServerServiceDefinition.builder(SERVICE)
-                .addMethod(EXECUTE, ServerCalls.asyncUnaryCall(this::route))
+        return ServerServiceDefinition.builder(Objects.requireNonNull(execute.getServiceName()))
+                .addMethod(execute, ServerCalls.asyncUnaryCall(this::route))
                 .build();
     }
 
     /**
      * Executes a command if this node leads. The commands of one client are executed in the order of the calls.
      *
-     * @param command the command as {@link ReplicatedKeyspace#encode} returns it
+     * @param command the encoded command
      * @param client stands for the connection
      * @return its encoded reply; or a {@link NoAnswerException}
      */
-    CompletionStage<String> executeHere(String command, Object client) {
-        return store.submit(new Command.OnKeyspace(ReplicatedKeyspace.TYPE.id(), command), client)
-                .thenApply(answer -> reply(answer.value()));
+    CompletionStage<Bytes> executeHere(Bytes command, Object client) {
+        return store.submit(onKeyspace(command), client).thenApply(answer -> reply(answer.value()));
     }
 
     /** {@return whether a command renews or releases a lock, as far as the state of this node shows} */
-    boolean isFromHolder(List<String> command) {
-        Command.OnKeyspace encoded =
-                new Command.OnKeyspace(ReplicatedKeyspace.TYPE.id(), ReplicatedKeyspace.encode(command));
-        return store.readStale(table -> table.isFromHolder(encoded)).value();
+    boolean isFromHolder(Bytes command) {
+        return store.readStale(table -> table.isFromHolder(onKeyspace(command))).value();
+    }
+
+    private Command.OnKeyspace onKeyspace(Bytes command) {
+        return new Command.OnKeyspace(door.keyspace().id(), command);
     }
 
     /** {@return whether this node has been up to date since its start} */
@@ -90,15 +104,16 @@ public final class RedisEndpoint implements BindableService {
     /**
      * Executes commands on the leader.
      *
-     * @param commands the commands as {@link ReplicatedKeyspace#encode} returns them
+     * @param commands the encoded commands
      * @return their encoded replies; or a failure, which has one of the reasons of the public API. Unless the reason says that there was no effect, each of the commands may have had one
      */
-    public CompletionStage<List<String>> execute(List<String> commands) {
-        CompletableFuture<List<String>> replies = new CompletableFuture<>();
+    CompletionStage<List<Bytes>> execute(List<Bytes> commands) {
+        CompletableFuture<List<Bytes>> replies = new CompletableFuture<>();
         route(list(commands), new StreamObserver<>() {
             @Override
             public void onNext(ListValue response) {
-                replies.complete(strings(response));
+                // Earlier versions can quote a name in a reply without encoding it.
+                replies.complete(strings(response).map(Bytes::replacingInvalid).toList());
             }
 
             @Override
@@ -113,19 +128,18 @@ public final class RedisEndpoint implements BindableService {
     }
 
     private void route(ListValue request, StreamObserver<ListValue> out) {
-        router.route(EXECUTE, request, out, () -> {
+        router.route(execute, request, out, () -> {
             List<Command.OnKeyspace> commands = commands(request);
             return LeaderRouter.Operation.write(() -> submit(commands));
         });
     }
 
-    private static List<Command.OnKeyspace> commands(ListValue request) {
+    private List<Command.OnKeyspace> commands(ListValue request) {
         try {
-            return strings(request).stream()
-                    .map(it -> new Command.OnKeyspace(ReplicatedKeyspace.TYPE.id(), it))
-                    .toList();
+            return strings(request).map(it -> onKeyspace(new Bytes(it))).toList();
         } catch (IllegalArgumentException e) {
-            throw ApiException.because(ErrorReason.INVALID_FIELD, "invalid Redis command: " + e.getMessage());
+            throw ApiException.because(
+                    ErrorReason.INVALID_FIELD, "invalid " + door.protocol() + " command: " + e.getMessage());
         }
     }
 
@@ -174,7 +188,7 @@ public final class RedisEndpoint implements BindableService {
                 && failure.why().isDefinite();
     }
 
-    private static String reply(@Nullable Outcome outcome) {
+    private Bytes reply(@Nullable Outcome outcome) {
         if (outcome == null) {
             throw new NoAnswerException(
                     NoAnswerException.Why.OUTCOME_UNKNOWN,
@@ -184,20 +198,21 @@ public final class RedisEndpoint implements BindableService {
             return reply.reply();
         }
         if (outcome instanceof Outcome.FeatureLevelTooLow) {
-            return ReplicatedKeyspace.encodeReply(new RedisReply.ErrorReply(
-                    "LOADING the cluster is being upgraded: Redis commands work when all nodes"
-                            + " have the new version; try again later"));
+            return door.refuse(
+                    FrontDoor.Refusal.UNAVAILABLE,
+                    "the cluster is being upgraded: " + door.protocol()
+                            + " commands work when all nodes have the new version; try again later");
         }
         throw ResponseMapper.failure(outcome);
     }
 
-    private static ListValue list(List<String> strings) {
+    private static ListValue list(List<Bytes> items) {
         ListValue.Builder list = ListValue.newBuilder();
-        strings.forEach(it -> list.addValues(Value.newBuilder().setStringValue(it)));
+        items.forEach(it -> list.addValues(Value.newBuilder().setStringValue(it.latin1())));
         return list.build();
     }
 
-    private static List<String> strings(ListValue list) {
-        return list.getValuesList().stream().map(Value::getStringValue).toList();
+    private static Stream<String> strings(ListValue list) {
+        return list.getValuesList().stream().map(Value::getStringValue);
     }
 }

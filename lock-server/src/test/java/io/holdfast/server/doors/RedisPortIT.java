@@ -1,16 +1,16 @@
-package io.holdfast.server.redis;
+package io.holdfast.server.doors;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.holdfast.redis.server.RedisDoor;
-import io.holdfast.redis.server.Subscriptions;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.access.PermissionCases;
 import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.config.HostPort;
+import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.grpc.TestDoor;
 import io.holdfast.server.node.Node;
 import io.holdfast.server.node.TestNode;
@@ -138,17 +138,15 @@ class RedisPortIT {
     }
 
     @Test
-    void a_principal_can_subscribe_only_to_the_channels_of_locks_that_it_can_read() throws IOException {
+    void a_principal_can_subscribe_only_to_the_channels_of_locks_that_it_can_read() throws Exception {
         AccessControl access = new AccessControl(Optional.empty(), AuditLog.NONE);
         TestDoor node = TestDoor.leading(DoorSecurity.plain(access));
         opened.add(node);
         PermissionCases.create(node, access);
-        RedisDoor door = RedisDoor.start(
-                RedisDoor.Options.at(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
-                address -> new RedisClient(access, Optional.empty(), address, node.door.redis(), 1 << 10),
-                new Subscriptions());
-        opened.add(door);
-        port = door.port();
+        HostPort address = HostPort.parse(TestNode.freeAddress()).orElseThrow();
+        ServerConfig config = TestNode.config(folder, "n1", folder.resolve("data"));
+        opened.add(new DoorPort(node.door.doorEndpoints().getFirst(), address, config, DoorSecurity.plain(access)));
+        port = address.port();
         node.store.wasCurrent(OptionalLong.of(0));
         Client client = new Client();
         assertThat(client.call("AUTH " + new PermissionCases.Row(Permission.READ, false).token()))

@@ -1,8 +1,9 @@
-package io.holdfast.server.redis;
+package io.holdfast.server.doors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Context;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
 import io.holdfast.server.error.ApiException;
@@ -14,21 +15,21 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class OrderedCommandsTest {
-    private final List<List<String>> sent = new ArrayList<>();
-    private CompletableFuture<List<String>> answer = new CompletableFuture<>();
+    private final List<List<Bytes>> sent = new ArrayList<>();
+    private CompletableFuture<List<Bytes>> answer = new CompletableFuture<>();
 
     // The commands that this node got while it was the leader.
-    private final List<String> executed = new ArrayList<>();
-    private final List<CompletableFuture<String>> answersHere = new ArrayList<>();
+    private final List<Bytes> executed = new ArrayList<>();
+    private final List<CompletableFuture<Bytes>> answersHere = new ArrayList<>();
     private boolean isLeader;
 
-    private final OrderedCommands commands = new OrderedCommands(this::executeHere, this::send, 100);
+    private final OrderedCommands commands = new OrderedCommands(this::executeHere, this::send, new Bytes("-LOADING"));
 
     private static NoAnswerException notLeader() {
         return new NoAnswerException(NoAnswerException.Why.NOT_LEADER, "test");
     }
 
-    private CompletableFuture<String> executeHere(String command) {
+    private CompletableFuture<Bytes> executeHere(Bytes command) {
         if (!isLeader) {
             return CompletableFuture.failedFuture(notLeader());
         }
@@ -37,17 +38,19 @@ class OrderedCommandsTest {
         return answersHere.getLast();
     }
 
-    private CompletableFuture<List<String>> send(List<String> batch) {
+    private CompletableFuture<List<Bytes>> send(List<Bytes> batch) {
         sent.add(batch);
         answer = new CompletableFuture<>();
         return answer;
     }
 
     private CompletableFuture<RedisReply> submit(String... command) {
-        return commands.submit(List.of(command), Context.ROOT).toCompletableFuture();
+        return commands.submit(encoded(command), Context.ROOT)
+                .thenApply(ReplicatedKeyspace::decodeReply)
+                .toCompletableFuture();
     }
 
-    private static String encoded(String... command) {
+    private static Bytes encoded(String... command) {
         return ReplicatedKeyspace.encode(List.of(command));
     }
 
@@ -58,12 +61,12 @@ class OrderedCommandsTest {
         CompletableFuture<RedisReply> third = submit("GET", "c");
         assertThat(sent).containsExactly(List.of(encoded("GET", "a")));
 
-        answer.complete(List.of("$1"));
+        answer.complete(List.of(new Bytes("$1")));
 
         assertThat(first).isCompletedWithValue(new RedisReply.Bulk("1"));
         assertThat(sent).hasSize(2);
         assertThat(sent.get(1)).containsExactly(encoded("GET", "b"), encoded("GET", "c"));
-        answer.complete(List.of("$2", "$3"));
+        answer.complete(List.of(new Bytes("$2"), new Bytes("$3")));
         assertThat(second).isCompletedWithValue(new RedisReply.Bulk("2"));
         assertThat(third).isCompletedWithValue(new RedisReply.Bulk("3"));
         var unused = submit("GET", "d");
@@ -77,8 +80,8 @@ class OrderedCommandsTest {
         CompletableFuture<RedisReply> second = submit("GET", "b");
         assertThat(executed).containsExactly(encoded("GET", "a"), encoded("GET", "b"));
 
-        answersHere.get(0).complete("$1");
-        answersHere.get(1).complete("$2");
+        answersHere.get(0).complete(new Bytes("$1"));
+        answersHere.get(1).complete(new Bytes("$2"));
 
         assertThat(first).isCompletedWithValue(new RedisReply.Bulk("1"));
         assertThat(second).isCompletedWithValue(new RedisReply.Bulk("2"));
@@ -94,10 +97,10 @@ class OrderedCommandsTest {
         answersHere.get(2).completeExceptionally(notLeader());
         answersHere.get(1).completeExceptionally(notLeader());
         assertThat(sent).isEmpty();
-        answersHere.get(0).complete(":1");
+        answersHere.get(0).complete(new Bytes(":1"));
 
         assertThat(sent).containsExactly(List.of(encoded("INCR", "b"), encoded("INCR", "c")));
-        answer.complete(List.of(":2", ":3"));
+        answer.complete(List.of(new Bytes(":2"), new Bytes(":3")));
         assertThat(replies.stream().map(CompletableFuture::join))
                 .containsExactly(new RedisReply.Int(1), new RedisReply.Int(2), new RedisReply.Int(3));
     }
@@ -108,7 +111,7 @@ class OrderedCommandsTest {
         CompletableFuture<RedisReply> first = submit("INCR", "a");
         CompletableFuture<RedisReply> second = submit("INCR", "a");
 
-        answersHere.get(1).complete(":1");
+        answersHere.get(1).complete(new Bytes(":1"));
         answersHere.get(0).completeExceptionally(notLeader());
 
         assertThat(second).isCompletedWithValue(new RedisReply.Int(1));
@@ -154,12 +157,5 @@ class OrderedCommandsTest {
         assertThat(first.join().toString()).contains("LOADING");
         var unused = submit("GET", "a");
         assertThat(sent).hasSize(2);
-    }
-
-    @Test
-    void a_command_that_does_not_fit_into_a_log_entry_is_refused() {
-        assertThat(submit("SET", "a", "x".repeat(100)).join())
-                .isEqualTo(new RedisReply.ErrorReply("ERR command too large: at most 100 bytes"));
-        assertThat(sent).isEmpty();
     }
 }

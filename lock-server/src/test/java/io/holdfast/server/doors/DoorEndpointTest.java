@@ -1,8 +1,15 @@
-package io.holdfast.server.redis;
+package io.holdfast.server.doors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ListValue;
+import com.google.protobuf.Value;
+import io.grpc.CallOptions;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ClientCalls;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
@@ -17,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class RedisEndpointTest {
+class DoorEndpointTest {
     private final TestDoor leader = TestDoor.leading();
     private final TestDoor follower = new TestDoor("n2");
 
@@ -40,7 +47,8 @@ class RedisEndpointTest {
     private static List<RedisReply> execute(TestDoor node, List<List<String>> commands) {
         return node
                 .door
-                .redis()
+                .doorEndpoints()
+                .getFirst()
                 .execute(commands.stream().map(ReplicatedKeyspace::encode).toList())
                 .toCompletableFuture()
                 .join()
@@ -83,8 +91,26 @@ class RedisEndpointTest {
     }
 
     @Test
-    void a_command_with_invalid_characters_is_refused() {
-        assertThatThrownBy(() -> execute(follower, List.of(List.of("GET", "工"))))
-                .matches(failure -> StatusMapper.reason(failure).orElseThrow() == ErrorReason.INVALID_FIELD);
+    void the_method_that_released_nodes_call_keeps_its_name_and_refuses_invalid_characters() {
+        raiseFeatureLevel();
+
+        assertThat(forward("3:GET1:a").getValues(0).getStringValue()).isEqualTo("_");
+        assertThatThrownBy(() -> forward("3:GET1:工"))
+                .isInstanceOf(StatusRuntimeException.class)
+                .hasMessageContaining("invalid Redis command");
+    }
+
+    private ListValue forward(String command) {
+        MethodDescriptor.Marshaller<ListValue> list = ProtoUtils.marshaller(ListValue.getDefaultInstance());
+        return ClientCalls.blockingUnaryCall(
+                leader.status().getChannel(),
+                MethodDescriptor.newBuilder(list, list)
+                        .setType(MethodDescriptor.MethodType.UNARY)
+                        .setFullMethodName("holdfast.internal.RedisService/Execute")
+                        .build(),
+                CallOptions.DEFAULT,
+                ListValue.newBuilder()
+                        .addValues(Value.newBuilder().setStringValue(command))
+                        .build());
     }
 }

@@ -1,0 +1,23 @@
+package io.holdfast.door;
+
+/** Counts the memory of one connection, and how often its client reaches a limit (invariant I8). Thread safe. */
+@FunctionalInterface
+public interface ConnectionLimits {
+    /**
+     * Changes the count of memory. If all connections together hold too much, the one that holds most is closed.
+     *
+     * @param bytes the bytes that were added; negative if they were freed
+     */
+    void add(long bytes);
+
+    /** {@return whether connections that have work should stop reading, because all together hold much memory} */
+    default boolean isScarce() {
+        return false;
+    }
+
+    /** Reports that a request was refused because of its size. */
+    default void tooLarge() {}
+
+    /** Reports that the client did not complete a request, or did not authenticate, in time. */
+    default void tooSlow() {}
+}

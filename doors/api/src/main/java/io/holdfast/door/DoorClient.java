@@ -1,0 +1,61 @@
+package io.holdfast.door;
+
+import io.holdfast.core.model.Bytes;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** What a node offers for one connection of a door. Only the thread of the connection may call it, except where stated. */
+public interface DoorClient {
+    /** {@return the account for the buffers of this connection} */
+    ConnectionLimits limits();
+
+    /** {@return whether the node knows the current permissions} Until then, a door refuses everything (invariant I9). */
+    boolean knowsPermissions();
+
+    /** {@return whether the node has been up to date since its start, so that the messages that it publishes are new} */
+    boolean hasCaughtUp();
+
+    /** {@return whether the cluster has no access tokens and requires none} */
+    boolean isOpen();
+
+    /**
+     * Checks an access token, and uses it for later commands if it is valid.
+     *
+     * @param principal the principal to which the token must belong; empty for any
+     * @param token the access token
+     * @return whether it is valid; if not, the earlier credentials stay
+     */
+    boolean login(Optional<String> principal, String token);
+
+    /** Gives all permissions to later commands, after the door has checked credentials of its own. */
+    void loginAsAdministrator();
+
+    /** Forgets the credentials. */
+    void logout();
+
+    /** {@return the caller with its current permissions; empty if the client cannot send commands now} */
+    Optional<DoorCaller> caller();
+
+    /**
+     * Sends a command to the leader. The commands of one connection take effect in the order of these calls, and not
+     * after the permissions of their caller have changed.
+     *
+     * @param command encodes the command with the permissions of its caller
+     * @param keepsOrReturnsLock whether the limit of requests per second does not apply. It does not apply either if
+     *     the keyspace recognizes the command of a holder
+     * @return the reply of the keyspace or of {@link FrontDoor#refuse}, on any thread. It fails if the outcome is
+     *     unknown; all later commands then fail too, and the door must close the connection
+     */
+    CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock);
+
+    /**
+     * Writes to the audit log that credentials or permissions did not suffice. Any thread can call this.
+     *
+     * @param caller the caller; empty if its credentials were refused
+     * @param action what the client wanted to do
+     * @param details more fields of the record, without secrets
+     */
+    void auditRefusal(Optional<DoorCaller> caller, String action, Map<String, String> details);
+}

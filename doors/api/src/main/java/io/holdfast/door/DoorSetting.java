@@ -1,0 +1,21 @@
+package io.holdfast.door;
+
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * A configuration key of a door. The node reads, checks and documents it.
+ *
+ * @param <T> the type of the value
+ */
+public sealed interface DoorSetting<T> {
+    /** {@return the name within the group of the door, such as {@code password-file}} */
+    String name();
+
+    /** A number of bytes. Its default and its limits are texts such as {@code 64KiB}. */
+    record Size(String name, String defaultText, String min, String max, String explanation)
+            implements DoorSetting<Long> {}
+
+    /** A file that the node can read, or none. */
+    record OptionalFile(String name, String explanation) implements DoorSetting<Optional<Path>> {}
+}

@@ -1,0 +1,32 @@
+package io.holdfast.door;
+
+import io.holdfast.core.command.Event;
+import io.holdfast.core.model.Bytes;
+import io.netty.channel.Channel;
+import java.util.List;
+
+/** Serves the clients of a door on one node. The node owns the port and the threads, and closes them. Thread safe. */
+@FunctionalInterface
+public interface OpenDoor {
+    /**
+     * Adds the handlers of the protocol to a new connection. The node has applied its limits and added TLS.
+     *
+     * @param channel the connection
+     * @param client checks the credentials of this connection, and submits its commands
+     */
+    void serve(Channel channel, DoorClient client);
+
+    /** {@return whether any client waits for {@link #onMessage}} Must be quick. */
+    default boolean hasSubscribers() {
+        return false;
+    }
+
+    /** Receives each message that the keyspace has published, in log order, on a thread of this door. */
+    default void onMessage(Bytes message) {}
+
+    /** Reports that messages and events were skipped: the node has loaded a snapshot, or the door was too slow. */
+    default void onMessagesLost() {}
+
+    /** Receives the events of the lock table after each log entry. Must be quick, because it delays the next entry. */
+    default void onEvents(List<Event> events) {}
+}

@@ -1,0 +1,113 @@
+package io.holdfast.redis.server;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.DoorCaller;
+import io.holdfast.door.DoorClient;
+import io.holdfast.redis.keyspace.HolderCommands;
+import io.holdfast.redis.keyspace.ReplicatedKeyspace;
+import io.holdfast.redis.value.RedisReply;
+import java.security.MessageDigest;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** The credentials of one Redis connection, and its commands with their permissions. Only its thread uses it. */
+final class RedisClient implements CommandSubmitter {
+    private static final RedisReply NOT_AUTHENTICATED = new RedisReply.ErrorReply("NOAUTH Authentication required.");
+
+    private final DoorClient node;
+
+    /** A client that sends it can use all keys. If there is one, each client must authenticate. */
+    private final Optional<String> password;
+
+    private boolean hasLoggedIn;
+
+    RedisClient(DoorClient node, Optional<String> password) {
+        this.node = node;
+        this.password = password;
+    }
+
+    private Optional<DoorCaller> caller() {
+        return password.isPresent() && !hasLoggedIn ? Optional.empty() : node.caller();
+    }
+
+    @Override
+    public boolean isLoading() {
+        return !node.knowsPermissions();
+    }
+
+    @Override
+    public boolean isAuthenticated() {
+        return caller().isPresent();
+    }
+
+    @Override
+    public Login login(String user, String secret) {
+        Optional<String> principal = Optional.of(user).filter(it -> !it.equals("default"));
+        if (principal.isEmpty()
+                && password.isPresent()
+                && MessageDigest.isEqual(password.get().getBytes(UTF_8), secret.getBytes(ISO_8859_1))) {
+            node.loginAsAdministrator();
+        } else if (!node.login(principal, secret)) {
+            if (password.isEmpty() && node.isOpen()) {
+                return Login.NOT_NEEDED;
+            }
+            node.auditRefusal(Optional.empty(), "AUTH", Map.of("user", user));
+            return Login.REFUSED;
+        }
+        hasLoggedIn = true;
+        return Login.ACCEPTED;
+    }
+
+    @Override
+    public void logout() {
+        hasLoggedIn = false;
+        node.logout();
+    }
+
+    @Override
+    public boolean canSubscribe(String channel) {
+        return caller().filter(it -> it.isAdministrator() || ReplicatedKeyspace.canSubscribe(channel, it.readable()))
+                .isPresent();
+    }
+
+    @Override
+    public boolean hasCaughtUp() {
+        return node.hasCaughtUp();
+    }
+
+    @Override
+    public CompletionStage<RedisReply> submit(List<String> command) {
+        Optional<DoorCaller> caller = caller();
+        if (caller.isEmpty()) {
+            return CompletableFuture.completedFuture(NOT_AUTHENTICATED); // the token was removed since AUTH
+        }
+        return node.submit(it -> encode(command, it), HolderCommands.renewsOrReleases(command))
+                .thenApply(encoded -> {
+                    RedisReply reply = ReplicatedKeyspace.decodeReply(encoded);
+                    if (!isUnrestricted(caller.get())
+                            && reply instanceof RedisReply.ErrorReply error
+                            && error.text().startsWith("NOPERM")) {
+                        node.auditRefusal(caller, command.getFirst(), Map.of("message", error.text()));
+                    }
+                    return reply;
+                });
+    }
+
+    private static Bytes encode(List<String> command, DoorCaller caller) {
+        return ReplicatedKeyspace.encode(
+                isUnrestricted(caller)
+                        ? command
+                        : ReplicatedKeyspace.restrict(
+                                command, caller.readable(), caller.writable(), caller.principal()));
+    }
+
+    private static boolean isUnrestricted(DoorCaller caller) {
+        return caller.isAdministrator() && caller.principal().isEmpty();
+    }
+}

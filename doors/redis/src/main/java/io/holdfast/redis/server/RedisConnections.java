@@ -1,0 +1,78 @@
+package io.holdfast.redis.server;
+
+import io.holdfast.core.command.Event;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.ConnectionLimits;
+import io.holdfast.door.DoorClient;
+import io.holdfast.door.OpenDoor;
+import io.holdfast.redis.keyspace.Keyspace.PublishedMessage;
+import io.holdfast.redis.keyspace.ReplicatedKeyspace;
+import io.netty.channel.Channel;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.handler.codec.redis.FixedRedisMessagePool;
+import io.netty.handler.codec.redis.RedisDecoder;
+import java.util.List;
+import java.util.Optional;
+
+/** Serves the Redis clients of one node, and tells them about published messages and released locks. */
+final class RedisConnections implements OpenDoor {
+    /** A connection stops reading above the second number of bytes that wait to be sent, until the first is reached. */
+    private static final WriteBufferWaterMark OUTPUT = new WriteBufferWaterMark(256 << 10, 4 << 20);
+
+    private final Subscriptions subscriptions = new Subscriptions();
+    private final int maxRequestBytes;
+    private final Optional<String> password;
+
+    RedisConnections(int maxRequestBytes, Optional<String> password) {
+        this.maxRequestBytes = maxRequestBytes;
+        this.password = password;
+    }
+
+    @Override
+    public void serve(Channel channel, DoorClient client) {
+        addHandlers(channel, maxRequestBytes, client.limits(), new RedisClient(client, password), subscriptions);
+    }
+
+    /** Makes a channel speak the Redis protocol, with at most this many bytes in one command or transaction. */
+    static void addHandlers(
+            Channel channel,
+            int maxRequestBytes,
+            ConnectionLimits limits,
+            CommandSubmitter commands,
+            Subscriptions subscriptions) {
+        RequestDecoder requests = new RequestDecoder(maxRequestBytes, limits);
+        channel.config().setWriteBufferWaterMark(OUTPUT);
+        channel.pipeline()
+                .addLast(new InputGuard(requests, commands::isAuthenticated, limits))
+                .addLast(new RedisDecoder(InputGuard.MAX_LINE, FixedRedisMessagePool.INSTANCE, true))
+                .addLast(requests)
+                .addLast(new ClientConnection(maxRequestBytes, commands, subscriptions, limits));
+    }
+
+    @Override
+    public boolean hasSubscribers() {
+        return subscriptions.hasSubscribers();
+    }
+
+    @Override
+    public void onMessage(Bytes encoded) {
+        PublishedMessage message = ReplicatedKeyspace.decodeMessage(encoded);
+        subscriptions.publish(message.channel(), message.text());
+    }
+
+    @Override
+    public void onMessagesLost() {
+        subscriptions.messagesLost();
+    }
+
+    @Override
+    public void onEvents(List<Event> events) {
+        if (subscriptions.hasLockWaits()) {
+            for (Event event : events) {
+                if (event instanceof Event.HoldEnded ended) {
+                    subscriptions.released(ReplicatedKeyspace.key(ended.name()));
+                }
+            }
+        }
+    }
+}

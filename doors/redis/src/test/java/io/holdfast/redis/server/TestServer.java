@@ -1,0 +1,42 @@
+package io.holdfast.redis.server;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.concurrent.TimeUnit;
+
+/** Serves the Redis protocol on a free port of the loopback interface, without a node. */
+public final class TestServer implements AutoCloseable {
+    private final EventLoopGroup threads = new NioEventLoopGroup(2);
+    private final Channel socket;
+
+    public TestServer(int maxRequestBytes, CommandSubmitter commands, Subscriptions subscriptions) {
+        socket = new ServerBootstrap()
+                .group(threads)
+                .channel(NioServerSocketChannel.class)
+                .childHandler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel client) {
+                        RedisConnections.addHandlers(client, maxRequestBytes, bytes -> {}, commands, subscriptions);
+                    }
+                })
+                .bind(InetAddress.getLoopbackAddress(), 0)
+                .syncUninterruptibly()
+                .channel();
+    }
+
+    public int port() {
+        return ((InetSocketAddress) socket.localAddress()).getPort();
+    }
+
+    @Override
+    public void close() {
+        socket.close().syncUninterruptibly();
+        threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+}

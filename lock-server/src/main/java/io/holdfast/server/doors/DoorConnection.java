@@ -1,0 +1,180 @@
+package io.holdfast.server.doors;
+
+import io.grpc.Context;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.ConnectionLimits;
+import io.holdfast.door.DoorCaller;
+import io.holdfast.door.DoorClient;
+import io.holdfast.door.FrontDoor.Refusal;
+import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.Admission;
+import io.holdfast.server.access.Caller;
+import io.holdfast.server.error.ApiException;
+import io.holdfast.v1.AccessRule.Permission;
+import io.holdfast.v1.ErrorReason;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** One connection of a door: its credentials, its limits, and its commands on their way to the leader. */
+final class DoorConnection implements DoorClient {
+    /** The commands of this caller contain no permissions, which could be too large for a quick check. */
+    private static final DoorCaller ANYBODY = shown(Caller.ANYBODY);
+
+    private final DoorEndpoint endpoint;
+    private final AccessControl access;
+    private final SocketAddress address;
+    private final ConnectionLimits limits;
+    private final int maxCommandBytes;
+    private final OrderedCommands commands;
+
+    /** Finds the current permissions of the credentials that the client has sent. */
+    private Supplier<Optional<Caller>> credentials;
+
+    /** The caller of the last command. Commands that share it travel together. */
+    private @Nullable Admitted admitted;
+
+    private record Admitted(Caller caller, DoorCaller shown, Context admission) {}
+
+    DoorConnection(
+            DoorEndpoint endpoint,
+            AccessControl access,
+            SocketAddress address,
+            ConnectionLimits limits,
+            int maxCommandBytes) {
+        this.endpoint = endpoint;
+        this.access = access;
+        this.address = address;
+        this.limits = limits;
+        this.maxCommandBytes = maxCommandBytes;
+        this.credentials = ifKnown(access::withoutCredentials);
+        this.commands = new OrderedCommands(
+                command -> endpoint.executeHere(command, this),
+                endpoint::execute,
+                endpoint.door()
+                        .refuse(Refusal.UNAVAILABLE, "the cluster cannot execute commands now; try again later"));
+    }
+
+    private Supplier<Optional<Caller>> ifKnown(Supplier<Optional<Caller>> caller) {
+        return () -> access.knowsPermissions() ? caller.get() : Optional.empty();
+    }
+
+    @Override
+    public ConnectionLimits limits() {
+        return limits;
+    }
+
+    @Override
+    public boolean knowsPermissions() {
+        return access.knowsPermissions();
+    }
+
+    @Override
+    public boolean hasCaughtUp() {
+        return endpoint.hasCaughtUp();
+    }
+
+    @Override
+    public boolean isOpen() {
+        return access.isOpen();
+    }
+
+    @Override
+    public boolean login(Optional<String> principal, String token) {
+        boolean isValid = access.byToken(token)
+                .filter(it -> principal.isEmpty() || it.name().equals(principal.get()))
+                .isPresent();
+        if (isValid) {
+            use(ifKnown(() -> access.byToken(token)));
+        }
+        return isValid;
+    }
+
+    @Override
+    public void loginAsAdministrator() {
+        use(() -> Optional.of(Caller.ANYBODY));
+    }
+
+    @Override
+    public void logout() {
+        use(ifKnown(access::withoutCredentials));
+    }
+
+    private void use(Supplier<Optional<Caller>> sent) {
+        credentials = sent;
+        admitted = null;
+    }
+
+    @Override
+    public Optional<DoorCaller> caller() {
+        return credentials.get().map(it -> admit(it).shown);
+    }
+
+    /** A command contains the permissions of its caller, so it must not run after they have changed. */
+    private Admitted admit(Caller caller) {
+        if (admitted == null || !admitted.caller.equals(caller)) {
+            Supplier<Optional<Caller>> sent = credentials;
+            admitted = new Admitted(caller, shown(caller), Context.ROOT.withValue(Admission.CURRENT, () -> {
+                if (!sent.get().equals(Optional.of(caller))) {
+                    throw ApiException.because(ErrorReason.ACCESS_DENIED, "the permissions of the client have changed");
+                }
+                return Caller.NODE;
+            }));
+        }
+        return admitted;
+    }
+
+    private static DoorCaller shown(Caller caller) {
+        return new DoorCaller(
+                caller.name(),
+                caller.principal(),
+                caller.isAdministrator(),
+                caller.prefixes(Permission.READ),
+                caller.prefixes(Permission.ACQUIRE));
+    }
+
+    @Override
+    public CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock) {
+        Optional<Caller> caller = credentials.get();
+        if (caller.isEmpty()) {
+            return access.knowsPermissions()
+                    ? refuse(Refusal.NOT_AUTHENTICATED, "the client has no valid access token")
+                    : refuse(Refusal.UNAVAILABLE, "the node does not know the permissions yet; try again later");
+        }
+        Admitted sender = admit(caller.get());
+        Bytes encoded = command.apply(sender.shown);
+        try {
+            if (access.limits().limitsRequests()
+                    && !keepsOrReturnsLock
+                    && !endpoint.isFromHolder(command.apply(ANYBODY))) {
+                access.limits().countRequest(() -> sender.shown.name().isEmpty() ? host() : sender.shown.name());
+            }
+        } catch (ApiException e) {
+            return refuse(Refusal.OVER_LIMIT, String.valueOf(e.getMessage()));
+        }
+        return encoded.length() > maxCommandBytes
+                ? refuse(Refusal.OVER_LIMIT, "command too large: at most " + maxCommandBytes + " bytes")
+                : commands.submit(encoded, sender.admission);
+    }
+
+    private CompletionStage<Bytes> refuse(Refusal refusal, String message) {
+        return CompletableFuture.completedFuture(endpoint.door().refuse(refusal, message));
+    }
+
+    private String host() {
+        return address instanceof InetSocketAddress client ? client.getAddress().getHostAddress() : "";
+    }
+
+    @Override
+    public void auditRefusal(Optional<DoorCaller> caller, String action, Map<String, String> details) {
+        Caller named = new Caller(caller.map(DoorCaller::name).orElse(""), List.of(), false);
+        access.audit().record(named, address, endpoint.door().name() + " " + action, false, Map.copyOf(details));
+    }
+}

@@ -1,0 +1,135 @@
+package io.holdfast.server.doors;
+
+import io.holdfast.door.ConnectionLimits;
+import io.holdfast.door.DoorContext;
+import io.holdfast.door.DoorSetting;
+import io.holdfast.door.FrontDoor;
+import io.holdfast.door.OpenDoor;
+import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.config.ConfigKeys;
+import io.holdfast.server.config.HostPort;
+import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.net.ConnectionBuffers;
+import io.holdfast.server.net.LimitedServerChannel;
+import io.holdfast.server.net.PortCounts;
+import io.holdfast.server.tls.NodeCertificates;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.handler.ssl.SslContext;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** The port of one door: accepts connections within the limits, adds TLS, and passes them to the door. */
+public final class DoorPort implements AutoCloseable {
+    /** What a log entry needs besides a command. */
+    private static final int ENTRY_OVERHEAD = 1 << 10;
+
+    private static final int THREADS = 2;
+
+    private final EventLoopGroup threads;
+    private final Channel socket;
+    private final DoorNotifier notifier;
+
+    /**
+     * Opens a door and starts to listen.
+     *
+     * @param endpoint executes the commands of the door
+     * @throws IOException if a setting of the door or the address cannot be used
+     */
+    public DoorPort(DoorEndpoint endpoint, HostPort address, ServerConfig config, DoorSecurity security)
+            throws IOException {
+        FrontDoor door = endpoint.door();
+        Settings settings = new Settings(door, config);
+        OpenDoor opened = door.open(settings);
+        AccessControl access = security.access();
+        ClientLimits.Port port = ClientLimits.Port.of(door);
+        PortCounts counts = access.limits().counts(port);
+        ConnectionBuffers buffers = new ConnectionBuffers(ConnectionBuffers.MAX_BYTES);
+        Optional<SslContext> tls = security.certificates().map(NodeCertificates::serverContext);
+        int maxConnections = config.get(ConfigKeys.maxConnections(door));
+        ChannelFactory<ServerChannel> limited = () -> new LimitedServerChannel(maxConnections, port, access.limits());
+        threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory(door.name(), true));
+        notifier = new DoorNotifier(door, opened);
+        ChannelFuture bound = new ServerBootstrap()
+                .group(threads)
+                .channelFactory(limited)
+                .childOption(ChannelOption.TCP_NODELAY, true)
+                .childHandler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel client) {
+                        tls.ifPresent(it -> client.pipeline().addLast(it.newHandler(client.alloc())));
+                        CountedLimits limits = new CountedLimits(buffers.open(client, counts), buffers, counts);
+                        opened.serve(
+                                client,
+                                new DoorConnection(
+                                        endpoint, access, client.remoteAddress(), limits, settings.maxCommandBytes()));
+                    }
+                })
+                .bind(address.host(), address.port())
+                .awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            var unused = threads.shutdownGracefully();
+            throw new IOException("cannot listen on " + address, bound.cause());
+        }
+        socket = bound.channel();
+    }
+
+    private record Settings(FrontDoor door, ServerConfig config) implements DoorContext {
+        @Override
+        public <T> T get(DoorSetting<T> setting) {
+            return config.get(ConfigKeys.of(door, setting));
+        }
+
+        @Override
+        public int maxCommandBytes() {
+            return config.get(ConfigKeys.MAX_ENTRY_BYTES).intValue() - ENTRY_OVERHEAD;
+        }
+    }
+
+    private record CountedLimits(ConnectionBuffers.Account account, ConnectionBuffers buffers, PortCounts counts)
+            implements ConnectionLimits {
+        @Override
+        public void add(long bytes) {
+            account.add(bytes);
+        }
+
+        @Override
+        public boolean isScarce() {
+            return buffers.isScarce();
+        }
+
+        @Override
+        public void tooLarge() {
+            counts.tooLarge().increment();
+        }
+
+        @Override
+        public void tooSlow() {
+            counts.tooSlow().increment();
+        }
+    }
+
+    /** {@return what tells the door about applied log entries} */
+    public DoorNotifier notifier() {
+        return notifier;
+    }
+
+    /** Closes the port and all connections. */
+    @Override
+    public void close() {
+        notifier.close();
+        socket.close().syncUninterruptibly();
+        threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+}
