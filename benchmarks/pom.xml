@@ -11,9 +11,14 @@
   <name>Holdfast: benchmarks</name>
   <description>The holdfast-bench command: Holdfast and its peers side by side, and the core alone.</description>
 
+  <properties>
+    <launcher>holdfast-bench</launcher>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
-      <!-- The peers' clients want different versions; the newest of their common line serves all. -->
+      <!-- The clients of the other services use different versions of Netty 4.1. All work with the newest. -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
@@ -56,7 +61,7 @@
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
     </dependency>
-    <!-- Its server does not start without these two, and does not name them. -->
+    <!-- The ZooKeeper server needs these two, but does not declare them. -->
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>
@@ -100,7 +105,7 @@
       <artifactId>xchart</artifactId>
       <version>${xchart.version}</version>
       <exclusions>
-        <!-- Writers of formats that we do not write. -->
+        <!-- Only needed for other image formats. -->
         <exclusion>
           <groupId>*</groupId>
           <artifactId>*</artifactId>
@@ -144,7 +149,8 @@
           <execution>
             <id>default-compile</id>
             <configuration>
-              <annotationProcessorPaths combine.children="append">
+              <proc>full</proc>
+              <annotationProcessorPaths>
                 <path>
                   <groupId>org.openjdk.jmh</groupId>
                   <artifactId>jmh-generator-annprocess</artifactId>
@@ -155,7 +161,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- A command line prints. -->
+      <!-- A command line may use System.out. -->
       <plugin>
         <groupId>de.thetaphi</groupId>
         <artifactId>forbiddenapis</artifactId>
@@ -166,29 +172,15 @@
           </bundledSignatures>
         </configuration>
       </plugin>
-      <!-- target/holdfast-bench/lib holds all jars that the launcher puts on the class path. -->
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <outputDirectory>${project.build.directory}/holdfast-bench/lib</outputDirectory>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>lib-folder</id>
-            <phase>package</phase>
+            <id>launcher-jars</id>
             <goals>
-              <goal>copy-dependencies</goal>
+              <goal>exec</goal>
             </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/holdfast-bench/lib</outputDirectory>
-              <overWriteSnapshots>true</overWriteSnapshots>
-            </configuration>
           </execution>
         </executions>
       </plugin>

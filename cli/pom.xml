@@ -14,6 +14,8 @@
   <properties>
     <!-- Each command is a JVM. Tests that measure time are @Isolated. -->
     <test.classes.at.once>2</test.classes.at.once>
+    <launcher>holdfast</launcher>
+    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <dependencies>
@@ -94,28 +96,17 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <id>compile-generated</id>
+            <id>default-compile</id>
             <configuration>
-              <compileSourceRoots combine.self="override">
+              <compileSourceRoots>
+                <compileSourceRoot>${project.build.sourceDirectory}</compileSourceRoot>
                 <compileSourceRoot>${project.build.directory}/generated-sources/picocli</compileSourceRoot>
               </compileSourceRoots>
             </configuration>
           </execution>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <annotationProcessorPaths combine.children="append">
-                <path>
-                  <groupId>info.picocli</groupId>
-                  <artifactId>picocli-codegen</artifactId>
-                  <version>${picocli.version}</version>
-                </path>
-              </annotationProcessorPaths>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
-      <!-- A command line prints. -->
+      <!-- A command line may use System.out. -->
       <plugin>
         <groupId>de.thetaphi</groupId>
         <artifactId>forbiddenapis</artifactId>
@@ -129,12 +120,10 @@
           </excludes>
         </configuration>
       </plugin>
-      <!-- target/holdfast/lib holds all jars that the launcher puts on the class path. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <outputDirectory>${project.build.directory}/holdfast/lib</outputDirectory>
           <archive>
             <manifest>
               <mainClass>io.holdfast.cli.Main</mainClass>
@@ -146,8 +135,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <!-- Picocli's own jar holds Java 5 class files, which the JVM neither archives nor verifies quickly: they cost
-               each command 55 to 75 ms (docs/decisions/0002). So its source is compiled with ours, and its jar left out of lib. -->
+          <!-- The jar of Picocli contains Java 5 class files, which the JVM cannot archive and verifies slowly
+               (docs/decisions/0002-quick-commands.md). So this module compiles its source, and the launcher omits its jar. -->
           <execution>
             <id>picocli-source</id>
             <phase>generate-sources</phase>
@@ -167,18 +156,31 @@
               </artifactItems>
             </configuration>
           </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
           <execution>
-            <id>lib-folder</id>
-            <phase>package</phase>
+            <id>version</id>
+            <phase>generate-resources</phase>
             <goals>
-              <goal>copy-dependencies</goal>
+              <goal>exec</goal>
             </goals>
             <configuration>
-              <includeScope>runtime</includeScope>
-              <excludeGroupIds>info.picocli</excludeGroupIds>
-              <outputDirectory>${project.build.directory}/holdfast/lib</outputDirectory>
-              <overWriteSnapshots>true</overWriteSnapshots>
+              <executable>${build-tools}/write-version</executable>
+              <arguments>
+                <argument>${project.version}</argument>
+                <argument>${project.build.outputDirectory}/io/holdfast/cli/version.txt</argument>
+              </arguments>
             </configuration>
+          </execution>
+          <execution>
+            <id>launcher-jars</id>
+            <goals>
+              <goal>exec</goal>
+            </goals>
           </execution>
         </executions>
       </plugin>

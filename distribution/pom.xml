@@ -15,6 +15,7 @@
     <package.name>holdfast-${project.version}</package.name>
     <!-- All tests of this module run whenever it is built. -->
     <tests.chosen/>
+    <unit.tests.chosen/>
     <tests.left.out/>
     <test.classes.at.once>1</test.classes.at.once>
     <maven.install.skip>true</maven.install.skip>
@@ -161,7 +162,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Its own jar holds the two classes that build the packages. -->
+      <!-- This module needs no jar: its classes only build the packages. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -211,7 +212,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>${java.command}</executable>
+              <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>--enable-native-access=ALL-UNNAMED</argument>
@@ -231,7 +232,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>${java.command}</executable>
+              <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>-Drocksdb.version=${rocksdb.version}</argument>
                 <argument>-cp</argument>

@@ -12,12 +12,14 @@
   <description>Four programs that lock, and the holdfast-examples command, which plays stories with them.</description>
 
   <properties>
-    <!-- The stories share one stage. -->
+    <!-- The stories share one cluster and one database. -->
     <test.classes.at.once>1</test.classes.at.once>
+    <launcher>holdfast-examples</launcher>
+    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <dependencies>
-    <!-- What the programs need. -->
+    <!-- For the example programs. -->
     <dependency>
       <groupId>io.holdfast</groupId>
       <artifactId>lock-client</artifactId>
@@ -32,7 +34,7 @@
       <scope>runtime</scope>
     </dependency>
 
-    <!-- What the stage needs: real nodes and their faults, a PostgreSQL, a command line. -->
+    <!-- For holdfast-examples: real nodes, faults, PostgreSQL and a command line. -->
     <dependency>
       <groupId>io.holdfast</groupId>
       <artifactId>jepsen-tests</artifactId>
@@ -53,7 +55,7 @@
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
     </dependency>
-    <!-- What the tests of the documentation's examples need. -->
+    <!-- For the tests of the examples in the documentation. -->
     <dependency>
       <groupId>io.holdfast</groupId>
       <artifactId>lock-testing</artifactId>
@@ -73,7 +75,7 @@
 
   <build>
     <plugins>
-      <!-- A command line prints. -->
+      <!-- A command line may use System.out. -->
       <plugin>
         <groupId>de.thetaphi</groupId>
         <artifactId>forbiddenapis</artifactId>
@@ -84,29 +86,15 @@
           </bundledSignatures>
         </configuration>
       </plugin>
-      <!-- target/holdfast-examples/lib holds all jars that the launcher puts on the class path. -->
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <outputDirectory>${project.build.directory}/holdfast-examples/lib</outputDirectory>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>lib-folder</id>
-            <phase>package</phase>
+            <id>launcher-jars</id>
             <goals>
-              <goal>copy-dependencies</goal>
+              <goal>exec</goal>
             </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/holdfast-examples/lib</outputDirectory>
-              <overWriteSnapshots>true</overWriteSnapshots>
-            </configuration>
           </execution>
         </executions>
       </plugin>

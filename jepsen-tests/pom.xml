@@ -9,12 +9,14 @@
   </parent>
   <artifactId>jepsen-tests</artifactId>
   <name>Holdfast: jepsen-tests</name>
-  <description>Faults on real processes, deterministic simulation, history checkers, and the rules about who may know whom.</description>
+  <description>Faults on real processes, deterministic simulation, history checkers, and the architecture rules.</description>
 
   <properties>
-    <!-- Three nodes and more for each of them. -->
+    <!-- Each class starts three or more nodes. -->
     <test.classes.at.once>2</test.classes.at.once>
     <test.logging>${project.basedir}/src/test/resources/logback-test.xml</test.logging>
+    <launcher>holdfast-faults</launcher>
+    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <dependencies>
@@ -79,7 +81,7 @@
       <artifactId>lettuce-core</artifactId>
       <version>${lettuce.version}</version>
       <exclusions>
-        <!-- It does with those of gRPC, and with a resolver beside them. -->
+        <!-- Lettuce uses the Netty version of gRPC. It also needs the DNS resolver below. -->
         <exclusion>
           <groupId>io.netty</groupId>
           <artifactId>*</artifactId>
@@ -133,29 +135,15 @@
 
   <build>
     <plugins>
-      <!-- target/holdfast-faults/lib holds all jars that the launcher puts on the class path. -->
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <outputDirectory>${project.build.directory}/holdfast-faults/lib</outputDirectory>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>lib-folder</id>
-            <phase>package</phase>
+            <id>launcher-jars</id>
             <goals>
-              <goal>copy-dependencies</goal>
+              <goal>exec</goal>
             </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/holdfast-faults/lib</outputDirectory>
-              <overWriteSnapshots>true</overWriteSnapshots>
-            </configuration>
           </execution>
         </executions>
       </plugin>

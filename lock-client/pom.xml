@@ -9,15 +9,14 @@
   </parent>
   <artifactId>lock-client</artifactId>
   <name>Holdfast: lock-client</name>
-  <description>What an application links.</description>
+  <description>The Java client.</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <doclint>all/protected</doclint>
     <maven.source.skip>false</maven.source.skip>
+    <signatures.skip>false</signatures.skip>
     <maven.javadoc.skip>false</maven.javadoc.skip>
-    <!-- Tests lose thousands of leases on purpose. The warnings go to target/surefire-reports. -->
-    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
   </properties>
 
   <dependencies>
@@ -33,7 +32,7 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <!-- @CheckReturnValue. gRPC brings it too. -->
+    <!-- For @CheckReturnValue. gRPC depends on it, too. -->
     <dependency>
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_annotations</artifactId>
@@ -99,7 +98,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <id>default-compile</id>
+            <id>lint-main</id>
             <configuration>
               <compilerArgs combine.children="append">
                 <arg>-Xdoclint/package:-io.holdfast.client.internal.*</arg>
@@ -148,6 +147,38 @@
                   </includes>
                 </bannedDependencies>
               </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <Automatic-Module-Name>io.holdfast.client</Automatic-Module-Name>
+            </manifestEntries>
+          </archive>
+        </configuration>
+      </plugin>
+      <!-- Lists the jars that a client needs. The launcher starts most commands with only these. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>client-jars</id>
+            <phase>package</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <!-- The optional libraries and their dependencies, and jars that contain only annotations or nothing. -->
+              <excludeGroupIds>io.micrometer,io.opentelemetry,org.hdrhistogram,org.latencyutils</excludeGroupIds>
+              <excludeArtifactIds>annotations,animal-sniffer-annotations,error_prone_annotations,j2objc-annotations,jsr305,listenablefuture,kotlin-stdlib-common,kotlin-stdlib-jdk7,kotlin-stdlib-jdk8,okio</excludeArtifactIds>
+              <outputFile>${project.build.directory}/client.classpath</outputFile>
             </configuration>
           </execution>
         </executions>

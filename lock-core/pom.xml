@@ -9,7 +9,7 @@
   </parent>
   <artifactId>lock-core</artifactId>
   <name>Holdfast: lock-core</name>
-  <description>The rules about locks: entries in, outcomes and events out. Pure.</description>
+  <description>The lock table: a pure function from log entries to outcomes and events.</description>
 
   <properties>
     <doclint>all,-missing</doclint>
@@ -26,7 +26,7 @@
       <artifactId>archunit</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- ArchUnit looks for a logger. -->
+    <!-- ArchUnit needs a logging provider. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-nop</artifactId>
@@ -62,10 +62,10 @@
               </rules>
             </configuration>
           </execution>
-          <!-- The fast first answer. The allow-list in ArchitectureTest also sees fully qualified names. -->
+          <!-- Checks imports. ArchitectureTest also finds fully qualified names. -->
           <execution>
             <id>pure-core</id>
-            <phase>process-sources</phase>
+            <phase>${lint.phase}</phase>
             <goals>
               <goal>enforce</goal>
             </goals>

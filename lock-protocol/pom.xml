@@ -9,12 +9,13 @@
   </parent>
   <artifactId>lock-protocol</artifactId>
   <name>Holdfast: lock-protocol</name>
-  <description>The public .proto files, their generated classes, and the forms of text that server and client read in the same way.</description>
+  <description>The public .proto files, their generated classes, and the text formats that server and client share.</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <doclint>all/protected</doclint>
     <maven.source.skip>false</maven.source.skip>
+    <signatures.skip>false</signatures.skip>
   </properties>
 
   <dependencies>
@@ -78,17 +79,45 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default</id>
+            <configuration>
+              <binaryMavenPlugins>
+                <binaryMavenPlugin>
+                  <groupId>io.grpc</groupId>
+                  <artifactId>protoc-gen-grpc-java</artifactId>
+                  <version>${grpc.version}</version>
+                </binaryMavenPlugin>
+              </binaryMavenPlugins>
+            </configuration>
+          </execution>
+          <!-- The API with its comments. lock-server generates docs/openapi.json from it. An execution that writes this
+               file runs in every build, so it must not write the Java sources: all modules would be compiled again. -->
+          <execution>
+            <id>descriptor</id>
+            <goals>
+              <goal>generate</goal>
+            </goals>
+            <configuration>
+              <javaEnabled>false</javaEnabled>
+              <failOnMissingTargets>false</failOnMissingTargets>
+              <incrementalCompilation>false</incrementalCompilation>
+              <outputDescriptorFile>${project.build.directory}/holdfast.protobin</outputDescriptorFile>
+              <outputDescriptorIncludeSourceInfo>true</outputDescriptorIncludeSourceInfo>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <!-- The API with its comments, from which lock-server makes docs/openapi.json. -->
-          <outputDescriptorFile>${project.build.directory}/holdfast.protobin</outputDescriptorFile>
-          <outputDescriptorIncludeSourceInfo>true</outputDescriptorIncludeSourceInfo>
-          <binaryMavenPlugins>
-            <binaryMavenPlugin>
-              <groupId>io.grpc</groupId>
-              <artifactId>protoc-gen-grpc-java</artifactId>
-              <version>${grpc.version}</version>
-            </binaryMavenPlugin>
-          </binaryMavenPlugins>
+          <archive>
+            <manifestEntries>
+              <Automatic-Module-Name>io.holdfast.protocol</Automatic-Module-Name>
+            </manifestEntries>
+          </archive>
         </configuration>
       </plugin>
     </plugins>

@@ -9,11 +9,12 @@
   </parent>
   <artifactId>lock-testing</artifactId>
   <name>Holdfast: lock-testing</name>
-  <description>What the tests of an application link: a Holdfast in memory whose time they move, and a real node.</description>
+  <description>For the tests of an application: an in-memory Holdfast with a manual clock, and a real node.</description>
 
   <properties>
     <doclint>all/protected</doclint>
     <maven.source.skip>false</maven.source.skip>
+    <signatures.skip>false</signatures.skip>
     <maven.javadoc.skip>false</maven.javadoc.skip>
   </properties>
 
@@ -30,7 +31,7 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-inprocess</artifactId>
     </dependency>
-    <!-- For who uses the extensions: whoever has JUnit has it. -->
+    <!-- Needed only by the JUnit extensions. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
@@ -53,4 +54,20 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <Automatic-Module-Name>io.holdfast.testing</Automatic-Module-Name>
+            </manifestEntries>
+          </archive>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -12,7 +12,7 @@
   <description>Binds the core to Ratis: log format, snapshots, state machine.</description>
 
   <properties>
-    <!-- Quieter than the others: nodes are closed and poisoned in these tests. -->
+    <!-- Logs less, because these tests stop and damage nodes on purpose. -->
     <test.logging>${project.basedir}/src/test/resources/logback-test.xml</test.logging>
   </properties>
 

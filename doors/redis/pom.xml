@@ -58,7 +58,7 @@
           </execution>
           <execution>
             <id>pure-keyspace</id>
-            <phase>process-sources</phase>
+            <phase>${lint.phase}</phase>
             <goals>
               <goal>enforce</goal>
             </goals>

@@ -17,6 +17,7 @@
     <maven.compiler.testRelease>21</maven.compiler.testRelease>
     <doclint>all/protected</doclint>
     <maven.source.skip>false</maven.source.skip>
+    <signatures.skip>false</signatures.skip>
     <maven.javadoc.skip>false</maven.javadoc.skip>
   </properties>
 
@@ -51,4 +52,20 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <Automatic-Module-Name>io.holdfast.shedlock</Automatic-Module-Name>
+            </manifestEntries>
+          </archive>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

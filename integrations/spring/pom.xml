@@ -16,9 +16,10 @@
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.testRelease>21</maven.compiler.testRelease>
     <doclint>all/protected</doclint>
-    <!-- Most of them start nodes and applications. -->
+    <!-- Most classes start nodes and applications. -->
     <test.classes.at.once>2</test.classes.at.once>
     <maven.source.skip>false</maven.source.skip>
+    <signatures.skip>false</signatures.skip>
     <maven.javadoc.skip>false</maven.javadoc.skip>
   </properties>
 
@@ -36,7 +37,7 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
 
-    <!-- The application has those that it uses. -->
+    <!-- The application provides the frameworks that it uses. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-autoconfigure</artifactId>
@@ -107,15 +108,32 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <proc>full</proc>
+              <annotationProcessorPaths>
+                <!-- Describes the properties for IDEs. -->
+                <path>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-configuration-processor</artifactId>
+                  <version>${spring-boot.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <annotationProcessorPaths combine.children="append">
-            <!-- Describes the properties for IDEs. -->
-            <path>
-              <groupId>org.springframework.boot</groupId>
-              <artifactId>spring-boot-configuration-processor</artifactId>
-              <version>${spring-boot.version}</version>
-            </path>
-          </annotationProcessorPaths>
+          <archive>
+            <manifestEntries>
+              <Automatic-Module-Name>io.holdfast.spring</Automatic-Module-Name>
+            </manifestEntries>
+          </archive>
         </configuration>
       </plugin>
     </plugins>

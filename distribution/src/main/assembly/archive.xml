@@ -20,6 +20,14 @@
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>
+      <directory>../cli/target/holdfast/lib</directory>
+      <outputDirectory>lib</outputDirectory>
+      <excludes>
+        <exclude>*.jar</exclude>
+      </excludes>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <fileSet>
       <directory>../config</directory>
       <outputDirectory>config</outputDirectory>
       <fileMode>0644</fileMode>

@@ -1,5 +1,7 @@
 package io.holdfast.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.holdfast.cli.cluster.AuthCommand;
 import io.holdfast.cli.cluster.CertsCommand;
 import io.holdfast.cli.cluster.ClusterCommand;
@@ -32,9 +34,10 @@ import io.holdfast.cli.lock.RenewCommand;
 import io.holdfast.cli.lock.RevokeCommand;
 import io.holdfast.cli.lock.RunCommand;
 import io.holdfast.cli.lock.SessionCommand;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -112,13 +115,14 @@ final class HoldfastCommand {
         }
     }
 
-    /** The version of Holdfast and of Java. */
+    /** Prints the version and commit of Holdfast, which the build writes to a resource, and the version of Java. */
     static final class Version implements IVersionProvider {
         @Override
-        public String[] getVersion() {
-            String version = Optional.ofNullable(Version.class.getPackage().getImplementationVersion())
-                    .orElse("of this checkout");
-            return new String[] {"holdfast " + version + " (Java " + Runtime.version() + ")"};
+        public String[] getVersion() throws IOException {
+            try (InputStream file = Version.class.getResourceAsStream("version.txt")) {
+                String version = file == null ? "of this checkout" : new String(file.readAllBytes(), UTF_8).strip();
+                return new String[] {"holdfast " + version + " (Java " + Runtime.version() + ")"};
+            }
         }
     }
 }

@@ -26,7 +26,7 @@ class InstallIT {
         run(CHECKOUT.resolve("install").toString(), "--prefix=" + prefix);
 
         String command = prefix.resolve("bin/holdfast").toString();
-        assertThat(run(command, "--version")).startsWith("holdfast ");
+        assertThat(run(command, "--version")).matches("holdfast \\d\\S+ commit \\S+ \\(Java \\S+\\)\n");
         assertThat(prefix.resolve("share/bash-completion/completions/holdfast"))
                 .content()
                 .contains("complete -F");

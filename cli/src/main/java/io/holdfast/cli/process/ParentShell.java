@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The shell that has started this JVM for {@code run} or {@code elect}. It also starts the command of the user, which so inherits what a JVM cannot pass on: environment, open files, limits, ignored signals and terminal.
  *
- * <p>The function {@code supervise} of the launcher script is the other side. Its comment describes the protocol.
+ * <p>The script {@code supervisor.sh} is the other side. Its first comment describes the protocol.
  */
 public final class ParentShell {
     private static final String FOLDER_PROPERTY = "holdfast.parent";

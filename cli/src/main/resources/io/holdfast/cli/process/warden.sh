@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2013,SC2086 # lists of pids and orders are split into words
 # The warden of `holdfast run`: stops all processes of the command if the holdfast process dies, or is frozen until the
 # lease has expired. It runs in a session of its own, starts no process while it waits, and ends when its input ends.
 #
@@ -200,7 +201,7 @@ orphaned() {
 sweep() {
   count=0
   if find_members; then
-    for member in $members; do count=$((count + 1)); done
+    for _ in $members; do count=$((count + 1)); done
     look_at_clock
     limit=$((${now:-0} + $1))
     [ -z "$kill_at" ] || [ "$kill_at" -ge "$limit" ] || limit=$kill_at

@@ -1,0 +1,166 @@
+# shellcheck shell=bash disable=SC2016,SC2317,SC2329 # quoted programs of sh and perl; functions that traps call
+# The supervisor of `holdfast run` and `holdfast elect`. The launcher becomes this script, which the build copies beside the jars.
+#
+#   bash -p supervisor.sh FOLDER WORD…
+#
+# The WORDs are the command line of the Java process that renews the lease, and end with the user's command. This shell
+# starts that command, because Java cannot give it the open files, environment, limits, ignored signals and terminal of
+# `holdfast`. It must be bash: in other shells, a background process ignores SIGINT.
+#
+# Java writes to the pipe FOLDER/orders, one order a line:
+#   name NAME, token TOKEN, owner OWNER    the values of the HOLDFAST_ variables of the command
+#   start COUNT GATE     start the last COUNT words; the command begins once it can read a line from GATE
+#   exit CODE            the exit code of this process
+# and reads from FOLDER/answers:
+#   child PID session    the command leads a session of its own
+#   child PID terminal   it stays in this session, because it may need the terminal
+#   ended CODE           the command has ended
+# When `answers` ends, Java knows that this process has died.
+set -u
+
+supervise() {
+  folder=$1 child='' how='' result=''
+  shift
+  mkfifo -m 600 "$folder/orders" "$folder/answers" || exit 70
+  find_free_descriptor 20
+  orders=$free
+  eval "exec $orders<>\"\$folder/orders\""
+  find_free_descriptor 21
+  answers=$free
+  eval "exec $answers<>\"\$folder/answers\""
+  for signal in $passed_on; do
+    # shellcheck disable=SC2064
+    trap "pass_on $signal" "$signal"
+  done
+  set -m # gives Java its own process group, which does not get Ctrl-C and Ctrl-Z
+  keep_lease "$@" &
+  keeper=$!
+  set +m
+  # The file may contain passwords, so it is deleted while the command waits for the lock.
+  find_free_descriptor 22
+  environment=$free
+  eval "exec $environment<\"\$folder/environment\""
+  rm -f "$folder/environment"
+  while :; do
+    order=''
+    IFS= read -r order <&"$orders"
+    case $order in
+      'name '*) lock_name=${order#name } ;;
+      'token '*) lock_token=${order#token } ;;
+      'owner '*) lock_owner=${order#owner } ;;
+      'start '*)
+        order=${order#start }
+        run_command "${order#* }" "${order%% *}" "$@"
+        ;;
+      'exit '*) result=${order#exit } ;;
+      'gone '*) break ;;
+    esac
+  done
+  [ ! -d "$folder" ] || rm -rf "$folder"
+  code=${order#gone }
+  if [ -n "$result" ]; then
+    code=$result
+  elif [ -n "$child" ]; then
+    code=4 # Java was killed: the lease is lost, and the command was ended
+  elif [ "$code" = 1 ]; then
+    code=70 # the JVM did not start; 1 would mean that the lock is taken
+  fi
+  exit "$code"
+}
+
+passed_on='TERM INT HUP QUIT USR1 USR2 ALRM WINCH'
+
+# Sets $free to the first descriptor from $1 on that is not open.
+find_free_descriptor() {
+  free=$1
+  while { true >&"$free"; } 2>/dev/null; do free=$((free + 1)); done
+}
+
+keep_lease() {
+  # shellcheck disable=SC2086
+  trap : $passed_on # these signals stop Java, and this process reports that
+  trap '' TTOU      # Java may write to the terminal from the background
+  [ -t 0 ] || exec </dev/null
+  cd "${PWD:-/}" 2>/dev/null || cd /
+  eval "exec $answers>&-" # or Java would not notice when the parent is killed
+  { true >&2; } 2>/dev/null || exec 2>/dev/null
+  # Hides the message of bash if Java is killed.
+  { eval '"$@" 2>&3 3>&- '"$orders>&-"; } 3>&2 2>/dev/null
+  echo "gone $?" >&"$orders"
+}
+
+# run_command GATE COUNT WORD…: starts the last COUNT words, and waits for their end.
+run_command() {
+  how=session
+  ! { true </dev/tty; } 2>/dev/null || how=terminal
+  # A shell connects the input of a background process to /dev/null, unless it is redirected.
+  if { true <&0; } 2>/dev/null; then
+    become_command "$@" <&0 &
+  else
+    become_command "$@" <&- &
+  fi
+  child=$!
+  exec </dev/null 2>/dev/null # closes stdin here, so that its writer notices when the command closes it
+  echo "child $child $how" >&"$answers"
+  # A signal also interrupts `wait`.
+  while
+    wait "$child"
+    code=$?
+    kill -0 "$child"
+  do :; done
+  wait "$child"
+  last=$?
+  [ $last = 127 ] || code=$last
+  echo "ended $code" >&"$answers"
+}
+
+become_command() {
+  gate=$1
+  shift $(($# - $2))
+  case $1 in *=*) set -- nice -n 0 "$@" ;; esac # else `env` would take it for a variable
+  set -- "HOLDFAST_NAME=$lock_name" "HOLDFAST_TOKEN=$lock_token" "HOLDFAST_OWNER=$lock_owner" "$@"
+  while IFS= read -r -d '' variable; do set -- "$variable" "$@"; done <&"$environment"
+  # The command starts only when the warden knows its pid.
+  set -- sh -c 'read -r go <"$0" && exec "$@"' "$gate" env -i "$@"
+  if [ "$how" = session ]; then
+    if command -v setsid >/dev/null; then
+      set -- setsid "$@"
+    else
+      set -- perl -e 'use POSIX; POSIX::setsid(); exec { $ARGV[0] } @ARGV or exit 127' "$@"
+    fi
+  fi
+  # shellcheck disable=SC2086
+  trap - $passed_on # a background process ignores INT and QUIT otherwise
+  eval 'exec "$@" '"$orders>&- $answers>&- $environment<&-"
+}
+
+# pass_on SIGNAL: sends a signal to Java while it waits for the lock, and later to the command.
+pass_on() {
+  if [ -z "$child" ]; then
+    [ "$1" != QUIT ] || set -- INT # Java would only print its threads
+    kill -s "$1" -- "-$keeper" 2>/dev/null
+  elif [ "$how" = session ]; then
+    kill -s "$1" -- "-$child"
+  elif ! is_from_terminal "$1"; then
+    kill -s "$1" "$child"
+  fi
+}
+
+# A terminal sends these signals to its whole foreground process group, so the command has received them already.
+is_from_terminal() {
+  case $1 in
+    WINCH) return 0 ;;
+    INT | QUIT | HUP) ;;
+    *) return 1 ;;
+  esac
+  if [ -r /proc/$$/stat ]; then
+    IFS= read -r stat </proc/$$/stat
+    # shellcheck disable=SC2086
+    set -- ${stat##*)} # state parent group session terminal foreground-group …
+    [ "$3" = "$6" ]
+  else
+    case $(ps -o stat= -p $$) in *+*) ;; *) return 1 ;; esac
+  fi
+}
+
+supervise "$@"
