@@ -119,8 +119,8 @@ public abstract sealed class HoldfastException extends RuntimeException {
     }
 
     /**
-     * The access token is missing or invalid ({@link ClientBuilder#accessToken}). A retry does not help. The request
-     * had no effect, unless {@link #mayHaveTakenEffect} is true.
+     * The access token is missing or invalid ({@link ClientBuilder#accessToken}), or its principal lacks a permission.
+     * A retry does not help. The request had no effect, unless {@link #mayHaveTakenEffect} is true.
      */
     public static final class Denied extends HoldfastException {
         private static final long serialVersionUID = 1L;

@@ -150,7 +150,7 @@ final class ClusterDoctor {
         return Finding.of(
                 "certificates",
                 problems,
-                List.of("see docs/security.md; nodes use changed certificates without a restart"),
+                List.of("see docs/tls.md; nodes use changed certificates without a restart"),
                 first.map(expiry -> "the first one expires on " + expiry)
                         .orElse("none in use: connections are not encrypted"));
     }

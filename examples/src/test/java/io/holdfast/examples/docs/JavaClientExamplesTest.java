@@ -160,7 +160,7 @@ class JavaClientExamplesTest {
         Path file = Files.writeString(folder.resolve("token"), "an-access-token-of-the-nodes");
         // docs:begin settings
         HoldfastClient client = HoldfastClient.builder()
-                .endpoints(List.of("lock-1:7400", "lock-2:7400")) // some nodes; the client finds the others
+                .endpoints(List.of("lock-1:7401", "lock-2:7401")) // some nodes; the client finds the others
                 .timeout(ofSeconds(10)) // how long a call looks for a leader
                 .tls(ClientTls.trusting(authority)) // a PEM file; add withCertificate(…) if the nodes ask for one
                 .accessTokenFile(file) // if the nodes ask for one; a changed file is read again
