@@ -1,4 +1,4 @@
-/** The programs that docs/java-client.md shows. */
+/** The programs that the manual shows. */
 @NullMarked
 package io.holdfast.examples.docs;
 
