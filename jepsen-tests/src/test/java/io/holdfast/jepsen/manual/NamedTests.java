@@ -38,8 +38,9 @@ final class NamedTests {
     private static Map<String, String> tests() {
         Map<String, String> tests = new TreeMap<>();
         try (Stream<Path> modules = Files.list(ROOT);
-                Stream<Path> integrations = Files.list(ROOT.resolve("integrations"))) {
-            Stream.concat(modules, integrations)
+                Stream<Path> integrations = Files.list(ROOT.resolve("integrations"));
+                Stream<Path> doors = Files.list(ROOT.resolve("doors"))) {
+            Stream.concat(modules, Stream.concat(integrations, doors))
                     .map(module -> module.resolve("src/test/java"))
                     .filter(Files::isDirectory)
                     // Some modules have tests of the same name.
