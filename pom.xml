@@ -31,6 +31,7 @@
     <module>integrations/shedlock</module>
     <module>integrations/spring</module>
     <module>bom</module>
+    <module>build-tools/architecture</module>
   </modules>
 
   <properties>

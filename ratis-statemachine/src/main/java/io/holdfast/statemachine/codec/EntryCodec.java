@@ -27,7 +27,7 @@ public final class EntryCodec {
     static final int FIRST_FORMAT = 1;
 
     /** The newest log format that this version knows. A log format has the number of the feature level that needs it. */
-    static final int NEWEST_FORMAT = 5;
+    static final int NEWEST_FORMAT = FeatureLevel.NEWEST;
 
     private EntryCodec() {}
 

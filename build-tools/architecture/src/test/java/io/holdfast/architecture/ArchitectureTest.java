@@ -1,24 +1,34 @@
-package io.holdfast.jepsen;
+package io.holdfast.architecture;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.codeUnits;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -26,7 +36,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Checks the dependencies between the packages of all modules.
  *
- * <p>The harness itself is excluded: it uses every layer on purpose.
+ * <p>The harness, the benchmarks, the stage of the examples and the store for tests use every layer on purpose, so only the rules for names,
+ * sizes and cycles apply to them.
  */
 class ArchitectureTest {
     private static final String CORE = "io.holdfast.core..";
@@ -34,11 +45,7 @@ class ArchitectureTest {
     private static final String SNAPSHOT = "io.holdfast.statemachine.snapshot..";
     private static final String RATIS = "io.holdfast.statemachine.ratis..";
     private static final String NODE = "io.holdfast.server.node..";
-    private static final String GRPC_DOOR = "io.holdfast.server.grpc..";
-    private static final String REDIS_PORT = "io.holdfast.server.redis..";
     private static final String TLS = "io.holdfast.server.tls..";
-    private static final String HTTP_DOOR = "io.holdfast.server.http..";
-    private static final String REDIS_DOOR = "io.holdfast.redis..";
     private static final String SERVER = "io.holdfast.server..";
     private static final String CLIENT = "io.holdfast.client..";
     private static final String CLIENT_INTERNAL = "io.holdfast.client.internal..";
@@ -50,30 +57,102 @@ class ArchitectureTest {
     private static final String LOG_PROTO = "io.holdfast.log.v1..";
     private static final String SNAPSHOT_PROTO = "io.holdfast.snapshot.v1..";
 
-    private static final JavaClasses PRODUCT = new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .importPackages("io.holdfast");
+    /** The packages of a node that handle requests of the public API, in the order of a request. */
+    private static final String[] REQUEST_PATH = Stream.of(
+                    "net", "grpc", "http", "doors", "access", "api", "routing", "error")
+            .map(name -> "io.holdfast.server." + name + "..")
+            .toArray(String[]::new);
+
+    private static final Path ROOT = Path.of("../..");
+
+    /** The main classes of all modules. This module is built last. */
+    private static final JavaClasses ALL = new ClassFileImporter().importPaths(classFolders());
+
+    private static final JavaClasses PRODUCT = ALL.that(resideOutsideOfPackages(
+            HARNESS, "io.holdfast.bench..", "io.holdfast.examples.stage..", "io.holdfast.testing.."));
+
+    private static final DescribedPredicate<JavaClass> IN_DOORS = inModule("doors/[a-z]+");
+    private static final DescribedPredicate<JavaClass> IN_A_DOOR = IN_DOORS.and(not(inModule("doors/api")));
+
+    private static List<Path> classFolders() {
+        try {
+            List<Path> folders = Pattern.compile("<module>(.*)</module>")
+                    .matcher(Files.readString(ROOT.resolve("pom.xml")))
+                    .results()
+                    .map(it -> ROOT.resolve(it.group(1)))
+                    .filter(module ->
+                            Files.isDirectory(module.resolve("src/main/java")) && !module.endsWith("distribution"))
+                    .map(module -> module.resolve("target/classes"))
+                    .toList();
+            assertThat(folders).isNotEmpty().allSatisfy(it -> assertThat(it).isNotEmptyDirectory());
+            return folders;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static DescribedPredicate<JavaClass> inModule(String folder) {
+        Pattern location = Pattern.compile("/" + folder + "/target/classes/");
+        return DescribedPredicate.describe(
+                "are in " + folder,
+                type -> type.getSource()
+                        .filter(it -> location.matcher(it.getUri().toString()).find())
+                        .isPresent());
+    }
+
+    @Test
+    void the_node_names_a_door_in_one_class_only() {
+        check(noClasses()
+                .that(not(IN_A_DOOR).and(not(belongTo(name("io.holdfast.server.config.Doors")))))
+                .should()
+                .dependOnClassesThat(IN_A_DOOR)
+                .because("a door is one module and one line in the node"));
+    }
+
+    @Test
+    void the_parts_of_the_server_have_no_cyclic_dependencies() {
+        check(slices().matching("io.holdfast.server.(*)..").should().beFreeOfCycles());
+    }
+
+    @Test
+    void only_the_bootstrap_uses_the_transports() {
+        check(noClasses()
+                .that()
+                .resideOutsideOfPackages(NODE, "io.holdfast.server.grpc..", "io.holdfast.server.http..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("io.holdfast.server.grpc..", "io.holdfast.server.http..")
+                .because("what all ports share is in access, api, routing and net"));
+    }
+
+    /** A rule that names a package which does not exist cannot fail. */
+    @Test
+    void each_package_that_this_file_names_has_classes() throws IOException {
+        String source = Files.readString(Path.of("src/test/java/io/holdfast/architecture/ArchitectureTest.java"));
+        Stream<String> named = Pattern.compile("\"(io\\.holdfast[a-z0-9.]*\\.\\.)\"")
+                .matcher(source)
+                .results()
+                .map(it -> it.group(1));
+
+        assertThat(Stream.concat(named, Stream.of(REQUEST_PATH)))
+                .hasSizeGreaterThan(REQUEST_PATH.length)
+                .allSatisfy(name ->
+                        assertThat(ALL.that(resideInAPackage(name))).as(name).isNotEmpty());
+    }
 
     @Test
     void only_the_codecs_and_the_front_doors_use_protobuf() {
         check(noClasses()
-                .that()
-                .resideOutsideOfPackages(
-                        CODEC,
-                        GRPC_DOOR,
-                        REDIS_PORT,
-                        HTTP_DOOR,
-                        CLIENT,
-                        PROTOCOL,
-                        PUBLIC_PROTO,
-                        LOG_PROTO,
-                        SNAPSHOT_PROTO,
-                        HARNESS)
+                .that(not(IN_A_DOOR))
+                .and()
+                .resideOutsideOfPackages(REQUEST_PATH)
+                .and()
+                .resideOutsideOfPackages(CODEC, CLIENT, PROTOCOL, PUBLIC_PROTO, LOG_PROTO, SNAPSHOT_PROTO)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
                         "com.google.protobuf..", "com.google.rpc..", PUBLIC_PROTO, LOG_PROTO, SNAPSHOT_PROTO)
-                .because("a protobuf type has no business beyond a codec or a front door"));
+                .because("the proposer and the lock table do not know the public protocol"));
     }
 
     @Test
@@ -102,7 +181,7 @@ class ArchitectureTest {
     void only_the_state_machine_and_the_bootstrap_use_ratis() {
         check(noClasses()
                 .that()
-                .resideOutsideOfPackages(RATIS, "io.holdfast.server.ratis..", NODE, HARNESS)
+                .resideOutsideOfPackages(RATIS, NODE)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("org.apache.ratis..")
@@ -113,7 +192,7 @@ class ArchitectureTest {
     void only_snapshots_use_rocksdb() {
         check(noClasses()
                 .that()
-                .resideOutsideOfPackages(SNAPSHOT, HARNESS)
+                .resideOutsideOfPackages(SNAPSHOT)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("org.rocksdb..")
@@ -123,9 +202,11 @@ class ArchitectureTest {
     @Test
     void only_the_grpc_door_the_bootstrap_and_the_client_use_grpc() {
         check(noClasses()
-                .that()
-                .resideOutsideOfPackages(
-                        GRPC_DOOR, REDIS_PORT, HTTP_DOOR, TLS, NODE, CLIENT, PROTOCOL, PUBLIC_PROTO, HARNESS)
+                .that(not(IN_A_DOOR))
+                .and()
+                .resideOutsideOfPackages(REQUEST_PATH)
+                .and()
+                .resideOutsideOfPackages(TLS, NODE, CLIENT, PROTOCOL, PUBLIC_PROTO)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.grpc..")
@@ -134,12 +215,13 @@ class ArchitectureTest {
 
     @Test
     void layers_depend_on_each_other_in_one_direction_only() {
-        check(classes()
-                .that()
-                .resideInAPackage(CORE)
+        check(noClasses()
+                .that(not(IN_DOORS))
+                .and()
+                .resideOutsideOfPackages(CORE, "io.holdfast.statemachine..", SERVER)
                 .should()
-                .onlyHaveDependentClassesThat()
-                .resideInAnyPackage(CORE, REDIS_DOOR, "io.holdfast.statemachine..", SERVER, HARNESS)
+                .dependOnClassesThat()
+                .resideInAPackage(CORE)
                 .because("clients and commands speak the protocol, not the core"));
         check(noClasses()
                 .that()
@@ -153,7 +235,7 @@ class ArchitectureTest {
                 .resideInAPackage("io.holdfast.server.proposer..")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(GRPC_DOOR)
+                .resideInAnyPackage(REQUEST_PATH)
                 .because("the proposer serves every front door alike"));
         check(noClasses()
                 .that()
@@ -168,7 +250,7 @@ class ArchitectureTest {
     void only_the_client_uses_its_internal_packages() {
         check(noClasses()
                 .that()
-                .resideOutsideOfPackages(CLIENT, "io.holdfast.jepsen.sim.client..") // simulated clients use its rules
+                .resideOutsideOfPackages(CLIENT)
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage(CLIENT_INTERNAL)
@@ -257,18 +339,18 @@ class ArchitectureTest {
                 return "packages";
             }
         };
-        check(slices().assignedFrom(packages).should().beFreeOfCycles());
+        slices().assignedFrom(packages).should().beFreeOfCycles().check(ALL);
     }
 
     private static Stream<JavaClass> handWrittenClasses() {
-        return PRODUCT.stream()
+        return ALL.stream()
                 .filter(JavaClass::isTopLevelClass)
                 .filter(type -> !type.getSimpleName().equals("package-info"))
-                .filter(type -> !type.getPackageName().endsWith(".v1"));
+                .filter(type -> !type.getPackageName().matches(".*\\.(v1|jmh_generated)"));
     }
 
-    /** A rule passes if its package has no classes yet. */
+    /** Fails also if no class is subject to the rule. */
     private static void check(ArchRule rule) {
-        rule.allowEmptyShould(true).check(PRODUCT);
+        rule.check(PRODUCT);
     }
 }
