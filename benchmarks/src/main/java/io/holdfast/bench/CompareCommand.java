@@ -178,7 +178,7 @@ final class CompareCommand implements Callable<Integer> {
     private List<SystemType> present() {
         List<SystemType> present = new ArrayList<>();
         for (SystemType system : systems) {
-            Optional<String> missing = system.in(out, SystemType.LAUNCHER).missing();
+            Optional<String> missing = system.in(out).missing();
             if (missing.isPresent()) {
                 System.err.println(system.id() + " is left out; to include it, install " + missing.get());
             } else {
@@ -191,14 +191,17 @@ final class CompareCommand implements Callable<Integer> {
     private MeasureCommand.Plan plan(SystemType system) {
         String data = out.resolve("data").toAbsolutePath().toString();
         Sizes sizes = isQuick ? QUICK : new Sizes(clients, warmSeconds, seconds, leases, growth, kills, samples, rate);
-        return new MeasureCommand.Plan(
-                system, isQuick ? QUICK_WORKLOADS : workloads, sizes, data, SystemType.LAUNCHER.toString());
+        return new MeasureCommand.Plan(system, isQuick ? QUICK_WORKLOADS : workloads, sizes, data);
     }
 
     /** Runs one round of one lock service in its own process. If it fails, the results until then are kept. */
     private boolean measure(SystemType system, Path results) throws IOException, InterruptedException {
-        List<String> line =
-                Servers.javaCommand("-Xmx2g", BenchMain.class.getName(), "measure", JsonLines.write(plan(system)));
+        List<String> line = Servers.javaCommand(
+                "-Xmx2g",
+                "-Dholdfast.home=" + System.getProperty("holdfast.home", ""),
+                BenchMain.class.getName(),
+                "measure",
+                JsonLines.write(plan(system)));
         Process process = new ProcessBuilder(line)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

@@ -24,9 +24,8 @@ final class MeasureCommand implements Callable<Integer> {
      * @param workloads the workloads, in this order
      * @param sizes the sizes of the workloads
      * @param folder the folder for the data of the servers
-     * @param launcher the {@code holdfast} command
      */
-    record Plan(SystemType system, List<BenchWorkload> workloads, Sizes sizes, String folder, String launcher) {}
+    record Plan(SystemType system, List<BenchWorkload> workloads, Sizes sizes, String folder) {}
 
     @Parameters(index = "0", description = "The plan, as JSON.")
     private String plan = "";
@@ -35,12 +34,12 @@ final class MeasureCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         Plan todo = JsonLines.read(plan, Plan.class);
         PrintStream results = System.out;
-        LockSystem system = todo.system().in(Path.of(todo.folder()), Path.of(todo.launcher()));
+        LockSystem system = todo.system().in(Path.of(todo.folder()));
         Runtime.getRuntime().addShutdownHook(new Thread(system::stopOrWarn, "stop"));
         endWithParent();
         system.start();
         WorkloadRun load = new WorkloadRun(
-                todo.system().id(), system, todo.sizes(), result -> results.println(JsonLines.write(result)));
+                todo.system().id(), system, todo.sizes(), result -> results.println(JsonLines.write(result)), () -> {});
         for (BenchWorkload workload : todo.workloads()) {
             if (workload.suits(system)) {
                 load.run(workload);

@@ -50,18 +50,6 @@ public final class WorkloadRun {
      * @param system the lock service
      * @param sizes the sizes of the workloads
      * @param results gets each result at once
-     */
-    public WorkloadRun(String name, LockSystem system, Sizes sizes, Consumer<BenchResult> results) {
-        this(name, system, sizes, results, () -> {});
-    }
-
-    /**
-     * Prepares the workloads.
-     *
-     * @param name the name of the lock service
-     * @param system the lock service
-     * @param sizes the sizes of the workloads
-     * @param results gets each result at once
      * @param onMeasure is called after the warm-up of distinct-names, one-lock and fixed-rate, when the measurement begins
      */
     public WorkloadRun(String name, LockSystem system, Sizes sizes, Consumer<BenchResult> results, Runnable onMeasure) {

@@ -102,7 +102,7 @@ public final class ProfileCommand implements Callable<Integer> {
     }
 
     private List<LoadProfile> profiles(SystemType type) throws Exception {
-        LockSystem system = type.in(out.resolve("data").toAbsolutePath(), SystemType.LAUNCHER);
+        LockSystem system = type.in(out.resolve("data").toAbsolutePath());
         if (!(system instanceof LockSystem.Replicated replicated)) {
             throw new IllegalArgumentException(type + " cannot be profiled: only holdfast and holdfast-redis can");
         }

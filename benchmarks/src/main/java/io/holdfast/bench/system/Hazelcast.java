@@ -14,7 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
@@ -32,11 +31,6 @@ final class Hazelcast implements LockSystem {
     Hazelcast(Path folder) {
         this.folder = folder;
         this.servers = new Servers(folder);
-    }
-
-    @Override
-    public Optional<String> missing() {
-        return Optional.empty(); // the server is a library of this program
     }
 
     @Override

@@ -34,6 +34,11 @@ final class Holdfast
                 LockSystem.Replicated,
                 LockSystem.Filling,
                 LockSystem.Crowded {
+    /** The {@code holdfast} command of this checkout. */
+    static final String LAUNCHER = Path.of(System.getProperty("holdfast.home", ""), "holdfast")
+            .toAbsolutePath()
+            .toString();
+
     private static final String PORT = "17400";
 
     /** The ports of a node. {@code holdfast up} chooses them by their distance from the one for clients. */
@@ -54,7 +59,6 @@ final class Holdfast
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final Path folder;
-    private final Path launcher;
     private @Nullable HoldfastClient client;
 
     /** The clients for further callers, by number from 1. */
@@ -63,14 +67,8 @@ final class Holdfast
     private String[] endpoints = {};
 
     /** Prepares a cluster that the {@code holdfast} command starts. */
-    Holdfast(Path folder, Path launcher) {
+    Holdfast(Path folder) {
         this.folder = folder;
-        this.launcher = launcher;
-    }
-
-    @Override
-    public Optional<String> missing() {
-        return Optional.empty();
     }
 
     @Override
@@ -89,7 +87,7 @@ final class Holdfast
     }
 
     private String run(List<String> words) throws IOException, InterruptedException {
-        List<String> line = new ArrayList<>(List.of(launcher.toString()));
+        List<String> line = new ArrayList<>(List.of(LAUNCHER));
         line.addAll(words);
         line.addAll(List.of("--data", folder.toString()));
         ProcessBuilder command = new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT);

@@ -8,7 +8,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 
 /** Holdfast with the HTTP client of the JDK, connected to the HTTP port of the leader. */
@@ -22,13 +21,8 @@ final class HoldfastForHttp implements LockSystem, LockSystem.Replicated, LockSy
     private final Holdfast cluster;
     private String api = "";
 
-    HoldfastForHttp(Path folder, Path launcher) {
-        this.cluster = new Holdfast(folder, launcher);
-    }
-
-    @Override
-    public Optional<String> missing() {
-        return cluster.missing();
+    HoldfastForHttp(Path folder) {
+        this.cluster = new Holdfast(folder);
     }
 
     @Override

@@ -4,20 +4,14 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 
 /** Holdfast with the same client as {@link Redis}, connected to the Redis port of the leader. */
 final class HoldfastForRedis extends RedisLocks implements LockSystem.Replicated, LockSystem.Crowded {
     private final Holdfast cluster;
 
-    HoldfastForRedis(Path folder, Path launcher) {
-        this.cluster = new Holdfast(folder, launcher);
-    }
-
-    @Override
-    public Optional<String> missing() {
-        return cluster.missing();
+    HoldfastForRedis(Path folder) {
+        this.cluster = new Holdfast(folder);
     }
 
     @Override

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
@@ -21,25 +20,18 @@ final class HoldfastWithTls implements LockSystem {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Path folder;
-    private final Path launcher;
     private final Servers servers;
     private @Nullable HoldfastClient client;
 
-    HoldfastWithTls(Path folder, Path launcher) {
+    HoldfastWithTls(Path folder) {
         this.folder = folder;
-        this.launcher = launcher;
         this.servers = new Servers(folder);
-    }
-
-    @Override
-    public Optional<String> missing() {
-        return Optional.empty();
     }
 
     @Override
     public void start() throws IOException, InterruptedException {
         servers.deleteData();
-        Process certificates = new ProcessBuilder(launcher.toString(), "certs", "127.0.0.1", "--dir", folder.toString())
+        Process certificates = new ProcessBuilder(Holdfast.LAUNCHER, "certs", "127.0.0.1", "--dir", folder.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(folder.resolve("certs.log").toFile())
                 .start();
@@ -55,7 +47,7 @@ final class HoldfastWithTls implements LockSystem {
                     folder.resolve(id + ".yaml"),
                     "cluster: bench\nnode: " + id + "\ndata: " + id + "/data\nmembers:\n" + members
                             + "tls: { certificate: 127.0.0.1.pem, key: 127.0.0.1.key, ca: ca.pem, raft: required }\n");
-            servers.start(id, List.of(launcher.toString(), "server", "--config", config.toString()));
+            servers.start(id, List.of(Holdfast.LAUNCHER, "server", "--config", config.toString()));
         }
         HoldfastClient connected = HoldfastClient.builder()
                 .endpoints(NODES.stream().map(HoldfastWithTls::endpoint).toList())

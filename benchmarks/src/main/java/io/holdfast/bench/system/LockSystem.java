@@ -11,7 +11,9 @@ import java.util.Optional;
  */
 public interface LockSystem {
     /** {@return the program that has to be installed first; empty if nothing is missing} */
-    Optional<String> missing();
+    default Optional<String> missing() {
+        return Optional.empty();
+    }
 
     /** Starts the servers without data, waits until they serve, and connects. */
     void start() throws Exception;

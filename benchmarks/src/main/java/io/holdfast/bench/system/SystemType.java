@@ -22,23 +22,18 @@ public enum SystemType {
     /** The CP subsystem of Hazelcast. */
     HAZELCAST;
 
-    /** The {@code holdfast} command of this checkout. */
-    public static final Path LAUNCHER =
-            Path.of(System.getProperty("holdfast.home", ""), "holdfast").toAbsolutePath();
-
     /**
      * {@return the lock service, which is not started yet}
      *
      * @param folder the folder for the data of all lock services
-     * @param launcher the {@code holdfast} command
      */
-    public LockSystem in(Path folder, Path launcher) {
+    public LockSystem in(Path folder) {
         Path own = folder.resolve(id());
         return switch (this) {
-            case HOLDFAST -> new Holdfast(own, launcher);
-            case HOLDFAST_REDIS -> new HoldfastForRedis(own, launcher);
-            case HOLDFAST_HTTP -> new HoldfastForHttp(own, launcher);
-            case HOLDFAST_TLS -> new HoldfastWithTls(own, launcher);
+            case HOLDFAST -> new Holdfast(own);
+            case HOLDFAST_REDIS -> new HoldfastForRedis(own);
+            case HOLDFAST_HTTP -> new HoldfastForHttp(own);
+            case HOLDFAST_TLS -> new HoldfastWithTls(own);
             case ETCD -> new Etcd(own);
             case ZOOKEEPER -> new ZooKeeper(own);
             case REDIS -> new Redis(own);

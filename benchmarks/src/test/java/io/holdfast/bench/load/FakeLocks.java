@@ -4,7 +4,6 @@ import io.holdfast.bench.system.BenchCaller;
 import io.holdfast.bench.system.LockSystem;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -64,11 +63,6 @@ final class FakeLocks implements LockSystem, LockSystem.Leases {
     @Override
     public Lost keep(int count, int ttlSeconds) {
         return () -> 0;
-    }
-
-    @Override
-    public Optional<String> missing() {
-        return Optional.empty();
     }
 
     @Override

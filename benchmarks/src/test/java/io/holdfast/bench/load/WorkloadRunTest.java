@@ -14,7 +14,7 @@ class WorkloadRunTest {
     private final List<BenchResult> results = new ArrayList<>();
 
     private BenchResult run(FakeLocks locks, BenchWorkload workload) throws Exception {
-        new WorkloadRun("fake", locks, SMALL, results::add).run(workload);
+        new WorkloadRun("fake", locks, SMALL, results::add, () -> {}).run(workload);
         return results.get(results.size() - 1);
     }
 
