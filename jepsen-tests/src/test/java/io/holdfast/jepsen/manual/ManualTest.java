@@ -20,7 +20,7 @@ class ManualTest {
     private static final Pattern CODE_BLOCK = Pattern.compile("^ *```.*?^ *```$", Pattern.DOTALL | Pattern.MULTILINE);
     private static final Pattern LINK = Pattern.compile("\\]\\((?!https?://)([^)#\\s]*)(?:#([^)\\s]+))?\\)");
     private static final Pattern COMMAND = Pattern.compile("@Command\\(\\s*name = \"([a-z-]+)\"");
-    private static final Pattern METRIC = Pattern.compile("\"(holdfast\\.[a-z.]+)\"");
+    private static final Pattern METRIC = Pattern.compile("\"(holdfast(?:\\.[a-z]+)+)\"");
     private static final Pattern ERROR = Pattern.compile("^  ([A-Z_]+) = \\d+;$", Pattern.MULTILINE);
     private static final Pattern HEADING = Pattern.compile("^#+ (.+)$", Pattern.MULTILINE);
 
