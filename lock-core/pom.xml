@@ -26,6 +26,12 @@
       <artifactId>archunit</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- build-tools/mutants starts tests with it. -->
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- ArchUnit needs a logging provider. -->
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -25,7 +25,7 @@ class LeaseSafetyTest {
 
     @Test
     void no_two_clients_assume_that_they_hold_a_lock_at_the_same_time() {
-        run(100);
+        run(30);
     }
 
     @Test

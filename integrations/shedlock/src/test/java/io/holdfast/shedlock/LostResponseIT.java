@@ -87,7 +87,13 @@ class LostResponseIT {
         CompletableFuture<Optional<SimpleLock>> extended =
                 CompletableFuture.supplyAsync(() -> running.extend(ofMinutes(10), ZERO));
 
-        Thread.sleep(ofSeconds(3)); // longer than the client's timeout
+        connection.lost.acquire();
+        clock.skippedNanos = ofSeconds(3).toNanos(); // longer than the client's timeout
+        connection.lost.drainPermits();
+        // At most one more response belongs to the call that has timed out.
+        assertThat(connection.lost.tryAcquire(2, 30, TimeUnit.SECONDS))
+                .as("repeated requests")
+                .isTrue();
         assertThat(extended).isNotDone();
         connection.losesResponses = false;
 

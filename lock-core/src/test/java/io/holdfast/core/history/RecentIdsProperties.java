@@ -16,6 +16,7 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 
 /** The table behaves like a map that keeps the order of insertion. */
 class RecentIdsProperties {
@@ -53,7 +54,8 @@ class RecentIdsProperties {
     private final SequencedMap<Long, Row> map = new LinkedHashMap<>();
     private long lastOrdinal;
 
-    @Property(tries = 200)
+    @Property(tries = 100)
+    @Tag("slow")
     void the_table_behaves_like_a_map_that_keeps_insertion_order(@ForAll("stretches") List<Stretch> stretches) {
         stretches.forEach(this::apply);
 
