@@ -82,7 +82,8 @@ public record CommandLineRun(int code, String out, String err) {
 
     /** The class paths of commands, and an archive of their classes, with which a command starts in half the time. */
     private static final class ClassPaths {
-        private static final Pattern SERVER = Pattern.compile("/(lock-server|lock-core|ratis-|rocksdbjni)");
+        private static final Pattern SERVER =
+                Pattern.compile("/(lock-server|lock-core|ratis-|rocksdbjni|grpc-netty|netty-)");
         private static final Pattern TESTS = Pattern.compile("/logback-|/test-classes/?$|^$");
 
         static final String CLIENT = entries(SERVER.asPredicate().negate());

@@ -20,9 +20,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Many owners wait for one lock. An operation on one of them must not read the others. */
+@Tag("slow")
 class LongQueueTest {
     private static final int OTHERS = 10_000;
     private static final long SECOND = 1_000_000_000;

@@ -18,6 +18,7 @@ import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -241,6 +242,7 @@ class CommandBudgetTest {
     /** Takes many minutes if each SCAN visits all keys. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Tag("slow")
     void a_scan_visits_only_the_keys_that_it_is_charged_for() {
         for (int i = 0; i < 10; i++) {
             redis.run("EVAL", "for i = 1, 5000 do redis.call('set', ARGV[1] .. i, 1) end", "0", i + "/");
@@ -254,6 +256,7 @@ class CommandBudgetTest {
     }
 
     @Test
+    @Tag("slow")
     void the_size_depends_only_on_the_contents() throws Exception {
         RandomCommands commands = new RandomCommands(3, RandomCommands.libraryScripts());
         for (int round = 0; round < 40; round++) {

@@ -11,12 +11,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class KeyspaceSnapshotTest {
     private static final KeyspaceLimits LIMITS = new KeyspaceLimits(1 << 20, 5, 100_000, 100_000, 100);
 
     @Test
+    @Tag("slow")
     void a_restored_keyspace_continues_like_the_original() throws IOException {
         List<String> scripts = RandomCommands.libraryScripts();
         for (int seed = 0; seed < 20; seed++) {

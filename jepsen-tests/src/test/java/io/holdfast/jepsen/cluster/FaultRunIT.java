@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("faults")
 @Order(1) // it takes longest
 class FaultRunIT {
-    private static final int SECONDS = Boolean.getBoolean("holdfast.nightly") ? 30 : 15;
+    private static final int SECONDS = 20;
 
     @ParameterizedTest
     @CsvSource({

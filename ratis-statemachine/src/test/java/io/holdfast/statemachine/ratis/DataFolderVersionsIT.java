@@ -4,16 +4,19 @@ import static io.holdfast.statemachine.ratis.Replicas.acquire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.model.LockName;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts nodes with data folders of earlier versions. Never change the ZIP files, because existing clusters have such folders. */
+/** Starts a node with the oldest data folder. Never change the ZIP file, because existing clusters have such folders.
+ * ReleasedDataIT in lock-server checks the data of each release. */
 class DataFolderVersionsIT {
     @TempDir
     Path folder;
@@ -21,7 +24,7 @@ class DataFolderVersionsIT {
     @Test
     void the_data_folder_of_version_0_1_remains_readable() throws Exception {
         try (InputStream zip = resource("data-folder-0.1.zip")) {
-            DataFolderFixture.unzip(zip, folder.resolve("n1"));
+            unzip(zip, folder.resolve("n1"));
         }
         String state = new String(resource("data-folder-0.1.state").readAllBytes(), StandardCharsets.UTF_8).strip();
 
@@ -47,13 +50,14 @@ class DataFolderVersionsIT {
         }
     }
 
-    /** Run this once for each version with a new format: {@code -Dholdfast.fixture=data-folder-VERSION}. */
-    @Test
-    @EnabledIfSystemProperty(named = "holdfast.fixture", matches = ".+")
-    void write_the_data_folder_of_this_version() throws Exception {
-        Path zip = Path.of("src/test/resources", System.getProperty("holdfast.fixture") + ".zip");
-        String state = DataFolderFixture.write(folder, zip);
-        Files.writeString(zip.resolveSibling(System.getProperty("holdfast.fixture") + ".state"), state + "\n");
+    private static void unzip(InputStream zip, Path folder) throws IOException {
+        try (ZipInputStream in = new ZipInputStream(zip)) {
+            for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
+                Path file = folder.resolve(entry.getName());
+                Files.createDirectories(file.resolveSibling("."));
+                Files.copy(in, file);
+            }
+        }
     }
 
     private static InputStream resource(String name) {

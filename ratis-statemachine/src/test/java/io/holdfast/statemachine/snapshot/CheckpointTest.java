@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,6 +62,7 @@ class CheckpointTest {
     }
 
     @Test
+    @Tag("slow")
     void a_flipped_bit_in_any_file_is_detected_and_the_message_names_the_file() throws IOException {
         Checkpoint checkpoint = sealed();
         for (Path file : checkpoint.files()) {

@@ -128,6 +128,7 @@ class LogCheckTest {
 
     /** If a part of a damaged record consists of zeros, it looks like a missing part. */
     @Test
+    @Tag("slow")
     void a_changed_byte_is_damage_even_if_the_last_sector_contains_only_a_zero() throws IOException {
         byte[] first = LogFolder.record(3, 0, new byte[] {1, 2, 3});
         int offset = LogFolder.HEADER.length + first.length;

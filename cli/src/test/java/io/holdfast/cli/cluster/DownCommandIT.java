@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class DownCommandTest {
+class DownCommandIT {
     /** The launcher starts this command with the few jars that most commands need. */
     @Test
     void a_cluster_is_stopped_without_the_classes_of_the_server(@TempDir Path folder)

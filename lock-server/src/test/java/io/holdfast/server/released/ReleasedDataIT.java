@@ -1,0 +1,133 @@
+package io.holdfast.server.released;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.server.config.ConfigFile;
+import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.node.BackupRestorer;
+import io.holdfast.server.node.Node;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.Hold;
+import io.holdfast.v1.LockServiceGrpc;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Starts today's node from the data folders and backups that released versions have written, in each log format. */
+@ParameterizedClass(name = "{0}, format {1}")
+@CsvSource({"cea73ef, 1", "cea73ef, 2", "569ade5, 3", "569ade5, 4"})
+class ReleasedDataIT {
+    private final int level;
+    private final Path files;
+    private final NodeProbe probe;
+
+    @TempDir
+    Path folder;
+
+    ReleasedDataIT(String release, int level) {
+        this.level = level;
+        this.files = Path.of("src", "test", "resources", "released", release + "-format-" + level);
+        this.probe = new NodeProbe(level);
+    }
+
+    @AfterEach
+    void close() {
+        probe.close();
+    }
+
+    @Test
+    void the_data_folder_of_a_killed_node_opens_completely() throws Exception {
+        unzip(files.resolve("data.zip"), folder.resolve("data"));
+
+        assertOpensCompletely(config());
+    }
+
+    @Test
+    void a_backup_is_restored_completely() throws Exception {
+        ServerConfig config = config();
+        var unused = BackupRestorer.run(files.resolve("backup.zip"), config, OptionalLong.empty());
+
+        assertOpensCompletely(config);
+    }
+
+    private ServerConfig config() throws Exception {
+        return ConfigFile.load(Files.writeString(folder.resolve("n1.yaml"), probe.configuration()));
+    }
+
+    private void assertOpensCompletely(ServerConfig config) throws Exception {
+        List<String> written = Files.readAllLines(files.resolve("content.txt"));
+        try (Node node = Node.start(config, reason -> {})) {
+            if (level >= 4) {
+                assertPermissionsApply();
+            }
+            assertThat(missing(written)).isEmpty();
+            await("the newest feature level")
+                    .atMost(NodeProbe.TIMEOUT)
+                    .until(() -> probe.call(ClusterServiceGrpc.getGetNodeStatusMethod(), "")
+                                    .getFeatureLevel()
+                            == FeatureLevel.NEWEST);
+            probe.call(ClusterServiceGrpc.getTakeSnapshotMethod(), "");
+        }
+        try (Node node = Node.start(config, reason -> {})) {
+            assertThat(missing(written))
+                    .as("after a restart from today's snapshot")
+                    .isEmpty();
+            assertWaitersGetNewTokens(written);
+        }
+    }
+
+    /** Today's node may report further fields. The lines with the sizes of lists exclude further records. */
+    private List<String> missing(List<String> written) throws IOException {
+        List<String> content = probe.content();
+        return written.stream().filter(line -> !content.contains(line)).toList();
+    }
+
+    private void assertPermissionsApply() throws IOException {
+        assertThatThrownBy(() -> probe.call(LockServiceGrpc.getListLocksMethod(), ""))
+                .hasMessageContaining("UNAUTHENTICATED");
+        assertThat(probe.redis(NodeProbe.SHOP_TOKEN, "SET other x")).startsWith("-NOPERM");
+        probe.authenticate(NodeProbe.ADMIN_TOKEN);
+    }
+
+    private void assertWaitersGetNewTokens(List<String> written) throws IOException {
+        long greatest = written.stream()
+                .filter(line -> line.contains(".token = ") || line.startsWith("HOLDFAST.TOKEN"))
+                .mapToLong(line -> Long.parseLong(line.replaceFirst(".*\\D", "")))
+                .max()
+                .orElseThrow();
+        for (String part : NodeProbe.PARTS) {
+            probe.call(
+                    LockServiceGrpc.getReleaseMethod(),
+                    "name: '%s/plain' owner {id: 'holder'} tag {id: '%-16s'}",
+                    part,
+                    part);
+            Hold next = probe.call(LockServiceGrpc.getGetLockMethod(), "name: '%s/plain'", part)
+                    .getLock()
+                    .getHolders(0);
+            assertThat(next.getOwner().getId()).isEqualTo("waiter");
+            assertThat(next.getToken()).isGreaterThan(greatest);
+        }
+    }
+
+    private static void unzip(Path zip, Path target) throws IOException {
+        try (ZipInputStream in = new ZipInputStream(Files.newInputStream(zip))) {
+            for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
+                Path file = target.resolve(entry.getName());
+                Files.createDirectories(file.resolveSibling("."));
+                Files.copy(in, file);
+            }
+        }
+    }
+}

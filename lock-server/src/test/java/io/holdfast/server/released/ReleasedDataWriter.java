@@ -1,0 +1,195 @@
+package io.holdfast.server.released;
+
+import static io.holdfast.server.released.NodeProbe.ADMIN_TOKEN;
+import static io.holdfast.server.released.NodeProbe.SHOP_TOKEN;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.TextFormat;
+import io.holdfast.v1.AccessServiceGrpc;
+import io.holdfast.v1.AcquireResponse;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.LockServiceGrpc;
+import io.holdfast.v1.SessionServiceGrpc;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+
+/** Makes a node of a released version write the files that {@link ReleasedDataIT} opens. See the README beside them. */
+public final class ReleasedDataWriter {
+    /** The longest TTL. Lease time stands still while no node runs, so the leases are alive whenever a test starts. */
+    private static final String DAY = "ttl_ms: 86400000";
+
+    private final NodeProbe node;
+    private final int level;
+    private int requests;
+
+    private ReleasedDataWriter(NodeProbe node, int level) {
+        this.node = node;
+        this.level = level;
+    }
+
+    /** Takes the {@code holdfast} command of the release, the feature level, and the new folder for the files. */
+    public static void main(String[] arguments) throws Exception {
+        String holdfast = Path.of(arguments[0]).toAbsolutePath().toString();
+        int level = Integer.parseInt(arguments[1]);
+        Path out = Files.createDirectory(Path.of(arguments[2]));
+        Path work = Files.createTempDirectory("holdfast-released");
+        try (NodeProbe node = new NodeProbe(level)) {
+            Path config = Files.writeString(
+                    work.resolve("n1.yaml"), node.configuration() + "upgrade: {max-feature-level: " + level + "}\n");
+            ProcessBuilder server = new ProcessBuilder(holdfast, "server", "--config", config.toString()).inheritIO();
+            Process process = server.start();
+            try {
+                new ReleasedDataWriter(node, level).fill();
+                Files.write(out.resolve("content.txt"), node.content());
+                kill(process);
+                zip(work.resolve("data"), out.resolve("data.zip"));
+
+                // A backup takes a snapshot, so it comes after the data folder was saved.
+                process = server.start();
+                assertThat(node.content()).isEqualTo(Files.readAllLines(out.resolve("content.txt")));
+                ProcessBuilder backup = new ProcessBuilder(
+                        holdfast, "backup", out.resolve("backup.zip").toString(), "--endpoints", node.clientAddress());
+                if (level >= 4) {
+                    backup.environment().put("HOLDFAST_ACCESS_TOKEN", ADMIN_TOKEN);
+                }
+                assertThat(backup.inheritIO().start().waitFor()).isZero();
+            } finally {
+                kill(process);
+            }
+        }
+    }
+
+    private static void kill(Process process) throws InterruptedException {
+        List<ProcessHandle> children = process.descendants().toList();
+        children.forEach(ProcessHandle::destroyForcibly);
+        process.destroyForcibly().waitFor();
+        children.forEach(child -> child.onExit().join());
+    }
+
+    private void fill() throws IOException {
+        await().atMost(NodeProbe.TIMEOUT)
+                .until(() -> node.call(ClusterServiceGrpc.getGetNodeStatusMethod(), "")
+                                .getFeatureLevel()
+                        == level);
+        if (level >= 4) {
+            addPrincipal("ops", "permission: ADMIN", ADMIN_TOKEN);
+            addPrincipal("shop", "permission: ACQUIRE prefix: 'shop/'", SHOP_TOKEN);
+            node.authenticate(ADMIN_TOKEN);
+        }
+        fill("snapshot", "WAITERS_PER_LOCK");
+        assertThat(node.call(ClusterServiceGrpc.getTakeSnapshotMethod(), "").getTaken())
+                .isTrue();
+        fill("log", "LOCKS_PER_SESSION");
+        if (level >= 4) {
+            addPrincipal("reader", "permission: READ", "test-token-of-the-principal-reader");
+            node.call(AccessServiceGrpc.getChangeAccessMethod(), "is_required: true");
+        }
+    }
+
+    /** Stores each kind of record that the feature level has. */
+    private void fill(String part, String limit) throws IOException {
+        hold(part + "/plain", "owner {id: 'holder'} owner_label: 'wörker 1' " + DAY);
+        assertThat(acquire(part + "/plain", "owner {id: 'waiter'} wait_ms: -1 block_ms: 1 " + DAY)
+                        .hasWaiting())
+                .isTrue();
+        hold(part + "/released", "owner {id: 'former'} " + DAY);
+        node.call(LockServiceGrpc.getReleaseMethod(), "name: '%s/released' owner {id: 'former'} %s", part, tag());
+        String session = String.format("session_id: '%-16s'", part);
+        node.call(SessionServiceGrpc.getOpenSessionMethod(), "%s owner_label: 'job' %s", session, DAY);
+        hold(part + "/session", "owner {" + session + "}");
+        if (level >= 2) {
+            hold(part + "/shared", "owner {id: 'reader-1'} terms {mode: SHARED} " + DAY);
+            hold(part + "/shared", "owner {id: 'reader-2'} terms {mode: SHARED} " + DAY);
+            hold(part + "/semaphore", "owner {id: 'user'} terms {mode: SEMAPHORE permits: 2 capacity: 5} " + DAY);
+            hold(part + "/election", "owner {id: 'leader'} terms {value: 'host-1:80' lock_delay_ms: 5000} " + DAY);
+            long token = hold(part + "/revoked", "owner {id: 'slow'} " + DAY);
+            node.call(
+                    LockServiceGrpc.getRevokeMethod(),
+                    "name: '%s/revoked' if_token: %d grace_ms: 80000000 reason: 'deploy' by: 'ops' %s",
+                    part,
+                    token,
+                    tag());
+            node.call(
+                    LockServiceGrpc.getAcquireAllMethod(),
+                    "wants {name: '%s/set-1'} wants {name: '%s/set-2'} owner {id: 'both'} %s %s",
+                    part,
+                    part,
+                    DAY,
+                    tag());
+            node.call(ClusterServiceGrpc.getSetLimitMethod(), "name: %s most: 77 %s", limit, tag());
+        }
+        if (level >= 4) {
+            for (String write : List.of(
+                    "SET shop/%s/string value NX PX 86400000",
+                    "INCRBY shop/%s/number 41",
+                    "HSET shop/%s/hash field 1",
+                    "RPUSH shop/%s/list x y",
+                    "ZADD shop/%s/sorted 1.5 member",
+                    "SCRIPT LOAD \"" + script(part) + "\"")) {
+                assertThat(node.redis(SHOP_TOKEN, write.replace("%s", part))).doesNotStartWith("-");
+            }
+        }
+    }
+
+    /** Acquires a lock, and returns its token. */
+    private long hold(String name, String fields) throws IOException {
+        AcquireResponse response = acquire(name, fields);
+        assertThat(response.hasGranted()).as(name).isTrue();
+        return response.getGranted().getToken();
+    }
+
+    private AcquireResponse acquire(String name, String fields) throws IOException {
+        return node.call(LockServiceGrpc.getAcquireMethod(), "name: '%s' %s %s", name, fields, tag());
+    }
+
+    private String tag() {
+        return String.format("tag {id: 'request-%08d'}", ++requests);
+    }
+
+    private void addPrincipal(String name, String rule, String token) throws IOException {
+        var change = AccessServiceGrpc.getChangeAccessMethod();
+        node.call(change, "set_permissions {name: '%s' permissions {%s}}", name, rule);
+        node.call(change, "add_token {name: '%s' sha256: '%s'}", name, TextFormat.escapeBytes(hash("SHA-256", token)));
+    }
+
+    private static String script(String part) {
+        return "return redis.call('hget', KEYS[1], 'field') -- " + part;
+    }
+
+    /** {@return the id of the Redis script that is stored in a part} */
+    static String scriptId(String part) {
+        return HexFormat.of().formatHex(hash("SHA-1", script(part)));
+    }
+
+    private static byte[] hash(String algorithm, String text) {
+        try {
+            return MessageDigest.getInstance(algorithm).digest(text.getBytes(UTF_8));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static void zip(Path folder, Path zip) throws IOException {
+        try (Stream<Path> paths = Files.walk(folder);
+                ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(zip))) {
+            for (Path file : paths.filter(Files::isRegularFile).sorted().toList()) {
+                String name = folder.relativize(file).toString();
+                // A node recreates these at each start. They are large, or contain paths of this machine.
+                if (!name.matches("(.*/)?(live|native)/.*")) {
+                    out.putNextEntry(new ZipEntry(name));
+                    Files.copy(file, out);
+                }
+            }
+        }
+    }
+}
