@@ -30,10 +30,9 @@
 # ----------------------------------------------------------------------------
 
 set -eu
-# Holdfast's only changes to this script: it finds a JDK, and builds two modules at a time for the quick tests.
-# The other tests start processes and measure leases, so their modules must run one after the other.
+# Holdfast's only changes to this script:
 . "$(dirname "$0")/build-tools/newer-jdk"
-case " $* " in *' verify '* | *' install '* | *' deploy '*) ;; *' test '*) set -- "$@" -T2 ;; esac
+. "$(dirname "$0")/build-tools/maven-options"
 set -f
 [ "${MVNW_VERBOSE-}" != debug ] || set -x
 

@@ -95,6 +95,9 @@
                     <bannedImport>org.rocksdb.**</bannedImport>
                     <bannedImport>org.slf4j.**</bannedImport>
                   </bannedImports>
+                  <allowedImports>
+                    <allowedImport>static java.nio.charset.StandardCharsets.*</allowedImport>
+                  </allowedImports>
                 </RestrictImports>
               </rules>
             </configuration>

@@ -12,6 +12,11 @@
   <name>Holdfast: architecture-tests</name>
   <description>Checks the dependencies between the packages of all modules. It reads their classes, so it is built last.</description>
 
+  <properties>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <!-- The modules on which no other depends, so that all modules are compiled before this one. -->
     <dependency>
@@ -67,7 +72,7 @@
       <artifactId>archunit</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- ArchUnit looks for a logger. -->
+    <!-- ArchUnit needs a logging provider. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-nop</artifactId>

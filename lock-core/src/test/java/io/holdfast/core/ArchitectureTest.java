@@ -8,6 +8,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 /** The lock table uses no clock, I/O, threads, random numbers, or collections with an unpredictable order. */
@@ -53,6 +54,7 @@ class ArchitectureTest {
                         "java.util.stream",
                         "org.jspecify..")
                 .or(arraysOfPrimitives())
+                .or(belongToAnyOf(StandardCharsets.class))
                 .and(DescribedPredicate.not(belongToAnyOf(REFUSED)));
         classes()
                 .that()
