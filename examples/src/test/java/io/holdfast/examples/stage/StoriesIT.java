@@ -38,6 +38,7 @@ class StoriesIT {
     }
 
     @Test
+    @Tag("nightly") // each run plays this story with leader kills
     void no_ticket_is_sold_twice_and_none_is_left() throws InterruptedException {
         play(new FlashSale(30, 10, 2, LEASE, 0));
     }

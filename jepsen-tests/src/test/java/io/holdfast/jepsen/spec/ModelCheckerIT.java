@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -12,8 +13,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ModelCheckerIT {
     private static final ModelChecker CHECKER = new ModelChecker(Path.of("..", "spec"));
 
+    /** These take as long as all others together. ReplicationPieces checks the same specification in each run. */
+    private static final Set<String> NIGHTLY = Set.of("Replication", "ReplicationJoin");
+
     static List<String> models() throws IOException {
-        return CHECKER.models();
+        return CHECKER.models().stream()
+                .filter(model -> Boolean.getBoolean("holdfast.nightly") || !NIGHTLY.contains(model))
+                .toList();
     }
 
     @ParameterizedTest
