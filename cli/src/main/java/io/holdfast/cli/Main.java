@@ -71,8 +71,11 @@ public final class Main {
             return words;
         }
         Collection<String> below = command.getSubcommands().keySet();
-        List<String> rest = WordOrder.reorder(words.subList(1, words.size()), below);
         boolean isGroup = command.getCommandSpec().positionalParameters().isEmpty();
+        if (!isGroup && words.stream().noneMatch(below::contains)) {
+            return words; // such as: backup --force FILE
+        }
+        List<String> rest = WordOrder.reorder(words.subList(1, words.size()), below);
         if (isGroup) {
             requireCommand("holdfast " + words.get(0), rest, below);
         } else if (rest.isEmpty() || !below.contains(rest.get(0))) {
