@@ -1,29 +1,60 @@
+# The rules need two labels on each target: job "holdfast", and "cluster" with the name of its cluster.
 groups:
   - name: holdfast
     rules:
+      # A leader that Prometheus cannot read is not a missing leader, if the other nodes know it.
       - alert: HoldfastNoLeader
-        expr: sum(holdfast_leading) != 1 or absent(holdfast_leading)
+        expr: >-
+          max by (cluster) (holdfast_leading{job="holdfast"}) == 0 and on (cluster)
+          (max by (cluster) (holdfast_leader_known{job="holdfast"}) == 0 or min by (cluster) (up{job="holdfast"}) == 1)
         for: 30s
+        labels: { severity: critical }
         annotations: { summary: "No lock can be granted: start the nodes that are down" }
+      - alert: HoldfastUnreachable
+        expr: max by (cluster) (up{job="holdfast"}) == 0 or absent(up{job="holdfast"})
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "Prometheus reads no node: all are down, or they refuse its credentials" }
       - alert: HoldfastNodeDown
-        expr: up{job="holdfast"} == 0
+        expr: up{job="holdfast"} == 0 and on (cluster) max by (cluster) (up{job="holdfast"}) == 1
         for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "Prometheus cannot read this node: run holdfast doctor" }
       - alert: HoldfastDisk
-        expr: holdfast_disk_bad == 1 or disk_free_bytes / disk_total_bytes < 0.1
+        expr: >-
+          holdfast_disk_bad{job="holdfast"} == 1
+          or on (cluster, instance) disk_free_bytes{job="holdfast"} / disk_total_bytes{job="holdfast"} < 0.1
         for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "The disk of this node is nearly full, or does not accept log entries" }
       - alert: HoldfastStoreFull
-        expr: max(holdfast_store_bytes / holdfast_store_limit_bytes) > 0.9
+        expr: max by (cluster) (holdfast_store_bytes{job="holdfast"} / holdfast_store_limit_bytes{job="holdfast"}) > 0.9
         for: 1m
+        labels: { severity: critical }
         annotations: { summary: "New locks will soon be refused: release locks, or raise the heaps and store-mib" }
-      - alert: HoldfastNodeBehind
-        expr: scalar(max(holdfast_applied_index)) - holdfast_applied_index > 10000
-        for: 2m
-      - alert: HoldfastLeaderChanges
-        expr: max(changes(holdfast_raft_term[15m])) > 3
-      - alert: HoldfastSlowCommits
-        expr: max(histogram_quantile(0.99, rate(holdfast_commit_seconds_bucket[5m]))) > 0.5
-        for: 5m
-      - alert: HoldfastLeasesExpire
-        expr: max(rate(holdfast_holds_ended_total{how="expired"}[10m])) > 0.1
+      - alert: HoldfastCertificateExpires
+        expr: holdfast_certificate_expiry_timestamp_seconds{job="holdfast"} - time() < 14 * 86400
         for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "The certificate of this node expires within 14 days: renew it" }
+      - alert: HoldfastNodeBehind
+        expr: >-
+          max by (cluster) (holdfast_applied_index{job="holdfast"})
+          - on (cluster) group_right holdfast_applied_index{job="holdfast"} > 10000
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: "This node does not keep up with the log: check its disk and its network" }
+      - alert: HoldfastLeaderChanges
+        expr: max by (cluster) (changes(holdfast_raft_term{job="holdfast"}[15m])) > 3
+        labels: { severity: warning }
+        annotations: { summary: "The leader changes often: disks, machines or the network stall" }
+      - alert: HoldfastSlowCommits
+        expr: max by (cluster) (histogram_quantile(0.99, rate(holdfast_commit_seconds_bucket{job="holdfast"}[5m]))) > 0.5
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "Log entries take more than half a second: disks or the network are slow" }
+      - alert: HoldfastLeasesExpire
+        expr: max by (cluster) (rate(holdfast_holds_ended_total{job="holdfast", how="expired"}[10m])) > 0.1
+        for: 10m
+        labels: { severity: warning }
         annotations: { summary: "Clients die, freeze or do not reach the cluster" }

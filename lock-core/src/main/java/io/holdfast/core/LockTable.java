@@ -259,6 +259,16 @@ public final class LockTable {
         return state.limits.most(Limit.STORE_MIB);
     }
 
+    /** {@return the number of locks that have a holder, a waiter or a lock-delay} */
+    public int lockCount() {
+        return state.locks.size();
+    }
+
+    /** {@return the number of waiting requests} */
+    public int waiterCount() {
+        return state.waiterCount;
+    }
+
     /** {@return the number of leases: one for each session, each key of a keyspace, and each hold or waiter of a one-shot owner} */
     public int leaseCount() {
         return state.leaseCount;

@@ -82,6 +82,9 @@ final class State {
     /** Changed sessions, holds, waiters and lock-delays. Each change must be marked here. The histories track their own changes. */
     final DirtyRecords dirty = new DirtyRecords();
 
+    /** The waiting requests. A request for a set of locks counts once. */
+    int waiterCount;
+
     /** Sessions, keys, and holds and waiters of one-shot owners. */
     int leaseCount;
 
@@ -352,6 +355,7 @@ final class State {
     }
 
     void addWaiter(QueuedWaiter waiter) {
+        waiterCount++;
         waiter.lease.attach(waiter);
         locksByPrincipal.add(waiter.lease.principal(), waiter.requested.size());
         waiter.locks = waiter.requested.stream()
@@ -371,6 +375,7 @@ final class State {
             Lock lock = Objects.requireNonNull(locks.get(requested.name()));
             lock.queue = lock.queue.without(waiter);
         }
+        waiterCount--;
         waiter.lease.detach(waiter);
         locksByPrincipal.remove(waiter.lease.principal(), waiter.requested.size());
         if (waiter.lease.waitCount() == 1) {

@@ -28,9 +28,9 @@ public final class ReplicaMeters {
     private final Map<EndReason, Counter> sessionsEnded = new EnumMap<>(EndReason.class);
 
     /** Values of the lock table after the last entry. */
-    private record TableState(long appliedIndex, long leaseTimeNanos, int leases) {}
+    private record TableState(long appliedIndex, long leaseTimeNanos, int leases, int locks, int waiters) {}
 
-    private volatile TableState tableState = new TableState(0, 0, 0);
+    private volatile TableState tableState = new TableState(0, 0, 0, 0, 0);
 
     ReplicaMeters(MeterRegistry registry) {
         entries = counter(registry, "holdfast.entries", "Log entries applied, ticks included");
@@ -47,6 +47,8 @@ public final class ReplicaMeters {
         }
         gauge(registry, "holdfast.applied.index", "Log index of the last entry applied", TableState::appliedIndex);
         gauge(registry, "holdfast.leases", "Live sessions, and holds and waits of one-shot owners", TableState::leases);
+        gauge(registry, "holdfast.locks", "Locks with a holder, a waiter or a lock-delay", TableState::locks);
+        gauge(registry, "holdfast.waiters", "Requests that wait for a lock", TableState::waiters);
         gauge(
                 registry,
                 "holdfast.lease.time.seconds",
@@ -70,7 +72,13 @@ public final class ReplicaMeters {
             }
         }
         applied.events().forEach(this::count);
-        tableState = new TableState(table.appliedIndex(), table.clockNanos(), table.leaseCount());
+        update(table);
+    }
+
+    /** Takes the values of a lock table, also after the node has loaded a snapshot. */
+    public void update(LockTable table) {
+        tableState = new TableState(
+                table.appliedIndex(), table.clockNanos(), table.leaseCount(), table.lockCount(), table.waiterCount());
     }
 
     private void count(Event event) {

@@ -227,6 +227,12 @@ public final class Node implements AutoCloseable {
                 it -> it.memory().limitBytes());
         metrics.gauge(
                 "holdfast.calls.bytes", "Memory of the requests and responses under way", door, GrpcDoor::callBytes);
+        security.certificates()
+                .ifPresent(certificates -> metrics.gauge(
+                        "holdfast.certificate.expiry.timestamp.seconds",
+                        "When the certificate of this node expires, in seconds since 1970",
+                        certificates,
+                        it -> it.expires().getEpochSecond()));
         watchLimits(started.portCounts());
         metrics.gauge("holdfast.watchers", "Watchers of this node", watchers, WatchHub::watcherCount);
         StatusPages statusPages = new StatusPages(metrics, () -> health(started));

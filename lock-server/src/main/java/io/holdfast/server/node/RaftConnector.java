@@ -226,6 +226,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     public void onReplaced(LockTable table) {
         Objects.requireNonNull(proposer).onReplaced(table);
         memory = StoreMemory.of(table);
+        metrics.replica().update(table);
         watchers.onReplaced(table);
         doors.forEach(door -> door.notifier().onReplaced());
         access.update(table);

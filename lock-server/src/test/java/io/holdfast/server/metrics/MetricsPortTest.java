@@ -69,6 +69,19 @@ class MetricsPortTest {
     }
 
     @Test
+    void locks_and_waiters_are_counted_also_after_a_snapshot() throws Exception {
+        var unused =
+                table.apply(new Position(7, SECOND), List.of(acquire("A", "a"), acquire("B", "b"), acquire("C", "c")));
+
+        metrics.replica()
+                .update(LockTable.restore(Limits.DEFAULT, table.takeChanges().store(), table.images()));
+        assertThat(get("/metrics").body()).contains("holdfast_locks 1.0", "holdfast_waiters 2.0");
+
+        metrics.replica().count(table.apply(new Position(8, 100 * SECOND), List.of()), table);
+        assertThat(get("/metrics").body()).contains("holdfast_locks 0.0", "holdfast_waiters 0.0");
+    }
+
+    @Test
     void a_request_above_a_limit_of_the_cluster_is_counted() throws Exception {
         Applied applied = table.apply(new Position(7, SECOND), List.of(acquire("A", "a")));
         Applied refused = new Applied(

@@ -1,0 +1,190 @@
+# For "promtool test rules". Each case has two clusters, a and b, and lists all alerts that fire.
+rule_files: [alerts.yaml]
+tests:
+  - name: no node of a knows a leader; the leader of b cannot be read
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="a", instance="a2"}', values: 0x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b2"}', values: 0x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="a", instance="a1"}', values: 0x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="b", instance="b1"}', values: 0x30 }
+      - { series: 'holdfast_leader_known{job="holdfast", cluster="a", instance="a1"}', values: 0x30 }
+      - { series: 'holdfast_leader_known{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+    promql_expr_test:
+      - &firing
+        expr: count by (alertname, cluster, severity) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="HoldfastNoLeader", cluster="a", severity="critical"}', value: 1 }
+          - { labels: '{alertname="HoldfastNodeDown", cluster="a", severity="warning"}', value: 1 }
+          - { labels: '{alertname="HoldfastNodeDown", cluster="b", severity="warning"}', value: 1 }
+  - name: the leader of a accepts no commands
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="a", instance="a2"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b2"}', values: 1x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="a", instance="a1"}', values: 0x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="a", instance="a2"}', values: 0x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="b", instance="b2"}', values: 0x30 }
+      - { series: 'holdfast_leader_known{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'holdfast_leader_known{job="holdfast", cluster="a", instance="a2"}', values: 1x30 }
+      - { series: 'holdfast_leader_known{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_leader_known{job="holdfast", cluster="b", instance="b2"}', values: 1x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastNoLeader", cluster="a", severity="critical"}', value: 1 }
+  - name: two healthy clusters, and another application with a full disk
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_leader_known{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'holdfast_leader_known{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'disk_free_bytes{job="shop"}', values: 1x30 }
+      - { series: 'disk_total_bytes{job="shop"}', values: 100x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples: []
+  - name: all nodes of a refuse the scrape
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 0x30 }
+      - { series: 'up{job="holdfast", cluster="a", instance="a2"}', values: 0x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b2"}', values: 1x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastUnreachable", cluster="a", severity="critical"}', value: 1 }
+  - name: Prometheus has no target
+    interval: 1m
+    input_series:
+      - { series: 'up{job="shop"}', values: 1x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastUnreachable", severity="critical"}', value: 1 }
+  - name: a node of a is down
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="a", instance="a2"}', values: 0x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b2"}', values: 1x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastNodeDown", cluster="a", severity="warning"}', value: 1 }
+  - name: a disk of a stalls and is full
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_disk_bad{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'holdfast_disk_bad{job="holdfast", cluster="b", instance="b1"}', values: 0x30 }
+      - { series: 'disk_free_bytes{job="holdfast", cluster="a", instance="a1"}', values: 9x30 }
+      - { series: 'disk_free_bytes{job="holdfast", cluster="b", instance="b1"}', values: 11x30 }
+      - { series: 'disk_total_bytes{job="holdfast", cluster="a", instance="a1"}', values: 100x30 }
+      - { series: 'disk_total_bytes{job="holdfast", cluster="b", instance="b1"}', values: 100x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastDisk", cluster="a", severity="warning"}', value: 1 }
+  - name: a disk of a is nearly full
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_disk_bad{job="holdfast", cluster="a", instance="a1"}', values: 0x30 }
+      - { series: 'holdfast_disk_bad{job="holdfast", cluster="b", instance="b1"}', values: 0x30 }
+      - { series: 'disk_free_bytes{job="holdfast", cluster="a", instance="a1"}', values: 9x30 }
+      - { series: 'disk_free_bytes{job="holdfast", cluster="b", instance="b1"}', values: 11x30 }
+      - { series: 'disk_total_bytes{job="holdfast", cluster="a", instance="a1"}', values: 100x30 }
+      - { series: 'disk_total_bytes{job="holdfast", cluster="b", instance="b1"}', values: 100x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastDisk", cluster="a", severity="warning"}', value: 1 }
+  - name: the store of a is nearly full
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_store_bytes{job="holdfast", cluster="a", instance="a1"}', values: 91x30 }
+      - { series: 'holdfast_store_bytes{job="holdfast", cluster="b", instance="b1"}', values: 89x30 }
+      - { series: 'holdfast_store_limit_bytes{job="holdfast", cluster="a", instance="a1"}', values: 100x30 }
+      - { series: 'holdfast_store_limit_bytes{job="holdfast", cluster="b", instance="b1"}', values: 100x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastStoreFull", cluster="a", severity="critical"}', value: 1 }
+  - name: a certificate of a expires in 13 days, one of b in 15
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_certificate_expiry_timestamp_seconds{job="holdfast", cluster="a", instance="a1"}', values: 1123200x30 }
+      - { series: 'holdfast_certificate_expiry_timestamp_seconds{job="holdfast", cluster="b", instance="b1"}', values: 1296000x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastCertificateExpires", cluster="a", severity="warning"}', value: 1 }
+  - name: a node of a is behind; b has a shorter log
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_applied_index{job="holdfast", cluster="a", instance="a1"}', values: 90000x30 }
+      - { series: 'holdfast_applied_index{job="holdfast", cluster="a", instance="a2"}', values: 79000x30 }
+      - { series: 'holdfast_applied_index{job="holdfast", cluster="b", instance="b1"}', values: 50x30 }
+      - { series: 'holdfast_applied_index{job="holdfast", cluster="b", instance="b2"}', values: 50x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastNodeBehind", cluster="a", severity="warning"}', value: 1 }
+  - name: a elects a leader each minute
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_raft_term{job="holdfast", cluster="a", instance="a1"}', values: 1+1x30 }
+      - { series: 'holdfast_raft_term{job="holdfast", cluster="b", instance="b1"}', values: 1x20 2x10 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastLeaderChanges", cluster="a", severity="warning"}', value: 1 }
+  - name: commits of a are slow
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_commit_seconds_bucket{job="holdfast", cluster="a", instance="a1", le="0.1"}', values: 0x30 }
+      - { series: 'holdfast_commit_seconds_bucket{job="holdfast", cluster="b", instance="b1", le="0.1"}', values: 0+60x30 }
+      - { series: 'holdfast_commit_seconds_bucket{job="holdfast", cluster="a", instance="a1", le="1.0"}', values: 0+60x30 }
+      - { series: 'holdfast_commit_seconds_bucket{job="holdfast", cluster="b", instance="b1", le="1.0"}', values: 0+60x30 }
+      - { series: 'holdfast_commit_seconds_bucket{job="holdfast", cluster="a", instance="a1", le="+Inf"}', values: 0+60x30 }
+      - { series: 'holdfast_commit_seconds_bucket{job="holdfast", cluster="b", instance="b1", le="+Inf"}', values: 0+60x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastSlowCommits", cluster="a", severity="warning"}', value: 1 }
+  - name: many leases of a expire; b only releases
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_holds_ended_total{job="holdfast", cluster="a", instance="a1", how="expired"}', values: 0+12x30 }
+      - { series: 'holdfast_holds_ended_total{job="holdfast", cluster="b", instance="b1", how="expired"}', values: 0+1x30 }
+      - { series: 'holdfast_holds_ended_total{job="holdfast", cluster="b", instance="b1", how="released"}', values: 0+600x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastLeasesExpire", cluster="a", severity="warning"}', value: 1 }
