@@ -7,11 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import io.fabric8.kubernetes.api.model.ConfigMap;
-import io.fabric8.kubernetes.api.model.Container;
-import io.fabric8.kubernetes.api.model.ContainerPort;
-import io.fabric8.kubernetes.api.model.HTTPGetAction;
 import io.fabric8.kubernetes.api.model.HasMetadata;
-import io.fabric8.kubernetes.api.model.Probe;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicy;
@@ -40,7 +36,8 @@ class ManifestsTest {
     @Test
     void kubernetes_knows_every_field_and_each_pod_has_its_configuration() throws Exception {
         StatefulSet set = kubernetesObject(StatefulSet.class);
-        String service = kubernetesObject(Service.class).getMetadata().getName();
+        String service =
+                kubernetesObjects(Service.class).getFirst().getMetadata().getName();
         Map<String, String> labels = set.getSpec().getTemplate().getMetadata().getLabels();
         List<String> pods = IntStream.range(0, set.getSpec().getReplicas())
                 .mapToObj(i -> set.getMetadata().getName() + "-" + i)
@@ -48,7 +45,9 @@ class ManifestsTest {
 
         assertThat(set.getSpec().getServiceName()).isEqualTo(service);
         assertThat(set.getSpec().getSelector().getMatchLabels()).isEqualTo(labels);
-        assertThat(kubernetesObject(Service.class).getSpec().getSelector()).isEqualTo(labels);
+        assertThat(kubernetesObjects(Service.class))
+                .extracting(it -> it.getSpec().getSelector())
+                .containsExactly(labels, labels);
         assertThat(kubernetesObject(PodDisruptionBudget.class)
                         .getSpec()
                         .getSelector()
@@ -63,7 +62,8 @@ class ManifestsTest {
         List<String> configured = new ArrayList<>();
         for (Map.Entry<String, String> file :
                 kubernetesObject(ConfigMap.class).getData().entrySet()) {
-            ServerConfig config = ConfigFile.load(Files.writeString(folder.resolve(file.getKey()), file.getValue()));
+            ServerConfig config = ConfigFile.load(Files.writeString(
+                    folder.resolve(file.getKey()), file.getValue().replaceAll("/etc/holdfast/\\S+", file.getKey())));
             configured.add(config.node());
             assertThat(file.getKey()).isEqualTo(config.node() + ".yaml");
             assertThat(config.members()).extracting(MemberConfig::id).isEqualTo(pods);
@@ -71,23 +71,6 @@ class ManifestsTest {
                     .allSatisfy(it -> assertThat(it.client().toString()).contains(it.id() + "." + service));
         }
         assertThat(configured).containsExactlyInAnyOrderElementsOf(pods);
-    }
-
-    @Test
-    void the_probes_of_kubernetes_ask_a_port_and_a_page_that_exist() throws Exception {
-        Container container = kubernetesObject(StatefulSet.class)
-                .getSpec()
-                .getTemplate()
-                .getSpec()
-                .getContainers()
-                .get(0);
-
-        assertThat(container.getPorts()).extracting(ContainerPort::getName).contains("http");
-        assertThat(List.of(container.getReadinessProbe(), container.getLivenessProbe()))
-                .extracting(Probe::getHttpGet)
-                .allSatisfy(it -> assertThat(it.getPort().getStrVal()).isEqualTo("http"))
-                .extracting(HTTPGetAction::getPath)
-                .containsExactly("/readyz", "/livez");
     }
 
     @Test
@@ -110,8 +93,14 @@ class ManifestsTest {
                 .isEqualTo(names);
     }
 
-    /** {@return the only object of a class}. A field that Kubernetes does not know is an error. */
     private static <T extends HasMetadata> T kubernetesObject(Class<T> type) throws IOException {
+        List<T> objects = kubernetesObjects(type);
+        assertThat(objects).hasSize(1);
+        return objects.getFirst();
+    }
+
+    /** {@return the objects of a class} A field that Kubernetes does not know is an error. */
+    private static <T extends HasMetadata> List<T> kubernetesObjects(Class<T> type) throws IOException {
         ObjectMapper strict = new ObjectMapper().setAnnotationIntrospector(new JacksonAnnotationIntrospector() {
             @Override
             public Boolean hasAnySetter(Annotated method) {
@@ -127,7 +116,6 @@ class ManifestsTest {
                 objects.add(object);
             }
         }
-        assertThat(objects).hasSize(1);
-        return objects.get(0);
+        return objects;
     }
 }

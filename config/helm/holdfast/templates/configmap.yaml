@@ -1,0 +1,42 @@
+{{- range $key := list "cluster" "node" "data" "members" "bind" "tls" "access" }}
+{{- if hasKey $.Values.config $key }}
+{{- fail (printf "config.%s is set, but the chart writes this key itself; use the other values of the chart" $key) }}
+{{- end }}
+{{- end }}
+{{- $hosts := splitList " " (include "holdfast.hosts" .) -}}
+# One configuration for each pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{ include "holdfast.selector" . }}
+data:
+  {{- range $node, $_ := $hosts }}
+  {{ $.Release.Name }}-{{ $node }}.yaml: |
+    cluster: {{ $.Values.cluster | quote }}
+    node: {{ $.Release.Name }}-{{ $node }}
+    data: /var/lib/holdfast/data
+    members:
+      {{- range $i, $host := $hosts }}
+      - id: {{ $.Release.Name }}-{{ $i }}
+        client: {{ $host }}:{{ $.Values.ports.client }}
+        raft: {{ $host }}:{{ $.Values.ports.raft }}
+      {{- end }}
+    bind:
+      {{- range splitList " " (print (include "holdfast.clientPorts" $) " raft metrics") }}
+      {{ . }}: 0.0.0.0:{{ index $.Values.ports . }}
+      {{- end }}
+    tls:
+      certificate: /etc/holdfast/tls/tls.crt
+      key: /etc/holdfast/tls/tls.key
+      ca: /etc/holdfast/tls/ca.crt
+      {{- if $.Values.tls.clientCertificates }}
+      client-ca: /etc/holdfast/tls/ca.crt
+      {{- end }}
+      raft: required
+    access:
+      tokens: /etc/holdfast/access/tokens
+    {{- with $.Values.config }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- end }}

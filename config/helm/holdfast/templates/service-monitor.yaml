@@ -1,0 +1,17 @@
+{{- if .Values.serviceMonitor.enabled -}}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{ toJson .Values.serviceMonitor.labels }}
+spec:
+  # Only the headless service has this port. It also lists the pods that are not ready.
+  selector:
+    matchLabels: {{ include "holdfast.selector" . }}
+  endpoints:
+    - port: metrics
+      # The labels that the alert rules use.
+      relabelings:
+        - { targetLabel: job, replacement: holdfast }
+        - { targetLabel: cluster, replacement: {{ .Values.cluster | quote }} }
+{{- end }}

@@ -1,0 +1,76 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{ include "holdfast.selector" . }}
+spec:
+  serviceName: {{ .Release.Name }}
+  replicas: {{ .Values.nodes }}
+  # A new cluster starts only when all its members have found each other.
+  podManagementPolicy: Parallel
+  # An update restarts one node at a time, and waits until it serves requests again.
+  updateStrategy: { type: RollingUpdate }
+  minReadySeconds: 10
+  selector:
+    matchLabels: {{ include "holdfast.selector" . }}
+  template:
+    metadata:
+      labels: {{ include "holdfast.selector" . }}
+      # A node reads its configuration at its start, so a change restarts the nodes.
+      annotations: { checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum | quote }} }
+    spec:
+      terminationGracePeriodSeconds: 30
+      {{- with .Values.spreadBy }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: {{ . | quote }}
+              labelSelector:
+                matchLabels: {{ include "holdfast.selector" $ }}
+      {{- end }}
+      {{- include "holdfast.pod" . | nindent 6 }}
+        - name: config
+          configMap: { name: {{ .Release.Name }} }
+      containers:
+        - name: holdfast
+          args: ["server", "--config", "/etc/holdfast/config/$(POD_NAME).yaml"]
+          {{- include "holdfast.container" . | nindent 10 }}
+            - { name: config, mountPath: /etc/holdfast/config, readOnly: true }
+            - { name: data, mountPath: /var/lib/holdfast }
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+            - { name: HOLDFAST_SERVER_OPTS, value: -Xmx{{ .Values.heap }} }
+            # For "kubectl exec".
+            {{- include "holdfast.connection" . | nindent 12 }}
+          ports:
+            {{- range splitList " " (print (include "holdfast.clientPorts" .) " raft metrics") }}
+            - { name: {{ . }}, containerPort: {{ index $.Values.ports . }} }
+            {{- end }}
+          # A node waits for its own name, and loads its snapshot, before it opens its ports.
+          startupProbe:
+            httpGet: { path: /livez, port: metrics }
+            periodSeconds: 2
+            failureThreshold: 300
+          readinessProbe:
+            httpGet: { path: /readyz, port: metrics }
+            periodSeconds: 2
+            timeoutSeconds: 2
+          # Not /readyz: it also fails while the cluster has no majority, and a restart would not help then.
+          livenessProbe:
+            httpGet: { path: /livez, port: metrics }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources: {{ toJson .Values.resources }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests: { storage: {{ .Values.storage.size | quote }} }

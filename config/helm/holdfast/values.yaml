@@ -1,0 +1,80 @@
+# docs/kubernetes.md explains how to install this chart.
+
+# The name of the cluster, also the label "cluster" of its metrics. It cannot be changed later.
+cluster: prod
+# 3 or 5. Changing it does not change the members of a running cluster: see docs/kubernetes.md.
+nodes: 3
+# The DNS domain of the Kubernetes cluster.
+clusterDomain: cluster.local
+
+image:
+  # Load the image into your registry first.
+  repository: holdfast
+  # Empty: the version of the chart.
+  tag: ""
+  pullSecrets: []
+
+tls:
+  # A secret with tls.crt, tls.key and ca.crt. The certificate must name each pod, and allow client authentication.
+  secretName: holdfast-tls
+  # Whether clients must show a certificate that ca.crt has signed.
+  clientCertificates: true
+  certManager:
+    # Lets cert-manager write and renew the secret.
+    enabled: false
+    # An issuer that also provides ca.crt, such as {kind: ClusterIssuer, name: internal-ca}. Empty: the chart creates
+    # an authority of its own.
+    issuerRef: {}
+
+access:
+  # A secret whose key "tokens" contains an access token with all permissions. Each request needs credentials from the
+  # first start on; create a principal for each application with this token.
+  secretName: holdfast-access
+
+redis:
+  # Opens the port for Redis clients.
+  enabled: false
+
+ports: { client: 7401, raft: 7411, redis: 7421, http: 7431, metrics: 7441 }
+
+# More groups of keys for the configuration of each node, such as {clients: {max-requests-per-second: 1000}}.
+config: {}
+
+# Java's heap. The limit of the container's memory must leave room for the rest: see docs/memory.md.
+heap: 512m
+resources:
+  requests: { cpu: 500m, memory: 1Gi }
+  limits: { memory: 1Gi }
+
+storage:
+  size: 4Gi
+  # Use local SSDs, because each commit waits for a disk sync. Empty: the default class.
+  className: ""
+
+# No two nodes share the value of this label, so that one failure stops one node. Empty: no rule, for a trial.
+spreadBy: kubernetes.io/hostname
+nodeSelector: {}
+tolerations: []
+
+networkPolicy:
+  enabled: true
+  # Who can reach the ports for clients, as the "from" of a network policy. The default is the same namespace.
+  clients:
+    - podSelector: {}
+  # Who can read metrics and health, which need no credentials.
+  monitoring:
+    - namespaceSelector:
+        matchLabels: { kubernetes.io/metadata.name: monitoring }
+
+backup:
+  enabled: false
+  everyHours: 1
+  # The number of files. Each backup replaces the oldest one.
+  keep: 48
+  # An existing volume claim for the files, which is required. They contain secrets.
+  claimName: ""
+
+serviceMonitor:
+  # For the Prometheus Operator.
+  enabled: false
+  labels: {}
