@@ -71,7 +71,7 @@ class MetricsPortTest {
     @Test
     void locks_and_waiters_are_counted_also_after_a_snapshot() throws Exception {
         var unused =
-                table.apply(new Position(7, SECOND), List.of(acquire("A", "a"), acquire("B", "b"), acquire("C", "c")));
+                table.apply(new Position(7, SECOND), List.of(acquire("A", "a"), acquire("B", "a"), acquire("C", "a")));
 
         metrics.replica()
                 .update(LockTable.restore(Limits.DEFAULT, table.takeChanges().store(), table.images()));
