@@ -1,6 +1,7 @@
 package io.holdfast.redis.server;
 
 import io.netty.handler.codec.DecoderException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -8,8 +9,17 @@ import java.util.List;
 final class InlineCommand {
     private InlineCommand() {}
 
-    /** Splits at spaces. Words may be in quotes; double quotes know escapes such as {@code \n} and {@code \x41}. */
-    static List<String> split(String line) {
+    /**
+     * Splits at spaces. Words may be in quotes; double quotes know escapes such as {@code \n} and {@code \x41}.
+     *
+     * @param text the line, which Netty has decoded as UTF-8
+     * @return the words, with one byte in each character
+     */
+    static List<String> split(String text) {
+        if (text.indexOf('\ufffd') >= 0) {
+            throw new DecoderException("inline command is not UTF-8; write other bytes as \"\\xNN\"");
+        }
+        String line = new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
         List<String> words = new ArrayList<>();
         int at = 0;
         while (true) {

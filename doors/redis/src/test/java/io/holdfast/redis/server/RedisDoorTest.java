@@ -71,6 +71,19 @@ class RedisDoorTest {
     }
 
     @Test
+    void a_typed_line_names_the_same_key_as_a_client_library() throws IOException {
+        String key = new String("Büro/工".getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
+        try (RespConnection client = connect()) {
+            client.sendBytes("SET " + key + " a NX\r\n");
+            assertThat(client.readReply()).isEqualTo(RedisReply.OK);
+            assertThat(client.call("SET", key, "b", "NX")).isEqualTo(RedisReply.NULL);
+
+            client.sendBytes("GET B\u00fcro\r\n");
+            assertThat(client.readReply()).asString().contains("is not UTF-8");
+        }
+    }
+
+    @Test
     void a_client_chooses_the_version_of_the_protocol() throws IOException {
         try (RespConnection client = connect()) {
             client.call("ZADD", "set", "1.5", "a");
