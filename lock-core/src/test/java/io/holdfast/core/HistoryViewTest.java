@@ -128,7 +128,7 @@ class HistoryViewTest {
             small.tries("n" + second, "A", TTL);
         }
         assertThat(small.table.heldAtWallTime(K, 1_999)).isEqualTo(new HeldAt.TooOld(small.index() - 1, 2_000));
-        assertThat(small.table.heldAtWallTime(K, 2_000)).isEqualTo(new HeldAt.Known(List.of()));
+        assertThat(small.table.heldAtWallTime(K, 2_000)).isEqualTo(new HeldAt.Known(List.of(), false));
     }
 
     @Test

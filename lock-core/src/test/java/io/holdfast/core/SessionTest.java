@@ -82,7 +82,7 @@ class SessionTest {
                 store.run(new Command.OpenSession(client.id, 0, ofSeconds(99).toNanos(), "other"));
         assertThat(again)
                 .isEqualTo(new Outcome.SessionOpened(
-                        new SessionView(client.id, "client 1", TTL.toNanos(), TTL.toNanos(), 1, 0)));
+                        new SessionView(client.id, "client 1", TTL.toNanos(), TTL.toNanos(), 1, 0, "", "")));
         assertThat(store.events()).isEmpty();
     }
 

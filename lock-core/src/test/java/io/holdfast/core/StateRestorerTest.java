@@ -332,7 +332,7 @@ class StateRestorerTest {
     }
 
     private static OwnerImage oneShot(String owner, long sequence) {
-        return new OwnerImage.OneShot(new LeaseOwner.OneShot(owner), sequence, 200, TTL.toNanos(), "");
+        return new OwnerImage.OneShot(new LeaseOwner.OneShot(owner), sequence, 200, TTL.toNanos(), "", "");
     }
 
     private static Image finished(long ordinal, long id, long atNanos) {

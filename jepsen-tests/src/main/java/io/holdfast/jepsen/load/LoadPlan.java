@@ -30,11 +30,6 @@ public record LoadPlan(
         modes = List.copyOf(modes);
     }
 
-    /** Clients publish nothing and keep their locks. */
-    public LoadPlan(long seed, int clients, List<String> locks, List<RecordedMode> modes, Duration ttl) {
-        this(seed, clients, locks, modes, ttl, false, Duration.ZERO);
-    }
-
     /** {@return one of the locks that are used at a time of the history} */
     String anyLock(Random random, long nanos) {
         String lock = locks.get(random.nextInt(locks.size()));

@@ -24,11 +24,6 @@ public final class ServiceProbe implements AutoCloseable {
     /** When each successful acquire was sent, and when it was granted. */
     private final ConcurrentNavigableMap<Long, Long> served = new ConcurrentSkipListMap<>();
 
-    /** Starts to probe without pauses. */
-    public ServiceProbe(String lock, LockCaller caller) {
-        this(lock, caller, Duration.ZERO);
-    }
-
     /**
      * Starts to probe.
      *

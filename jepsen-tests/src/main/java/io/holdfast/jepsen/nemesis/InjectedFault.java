@@ -20,11 +20,6 @@ public record InjectedFault(
         violations = List.copyOf(Objects.requireNonNullElse(violations, List.of()));
     }
 
-    /** Creates a fault without violations. */
-    public InjectedFault(String nemesis, String what, long fromNanos, long untilNanos, String effect) {
-        this(nemesis, what, fromNanos, untilNanos, effect, List.of());
-    }
-
     /** {@return whether this fault was present at some time between two others} */
     public boolean overlaps(long from, long until) {
         return fromNanos <= until && untilNanos >= from;

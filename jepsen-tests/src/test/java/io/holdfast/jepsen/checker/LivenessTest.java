@@ -36,7 +36,7 @@ class LivenessTest {
     }
 
     private static InjectedFault fault(String nemesis, long from, long until) {
-        return new InjectedFault(nemesis, nemesis, from * S, until * S, "it was met");
+        return new InjectedFault(nemesis, nemesis, from * S, until * S, "it was met", List.of());
     }
 
     /** A client that renews has a lock from second 1 on, and loses it in second 30. */

@@ -75,7 +75,8 @@ class TimelyExpiryTest {
     void lease_time_stops_while_there_is_no_leader() {
         assertThat(judge(8_000, List.of(), 6_000, 6_900, 9_600, 15_000).operations())
                 .isZero();
-        InjectedFault fault = new InjectedFault("leader-kill", "killed n1", 2_000 * MS, 3_000 * MS, "it was away");
+        InjectedFault fault =
+                new InjectedFault("leader-kill", "killed n1", 2_000 * MS, 3_000 * MS, "it was away", List.of());
         assertThat(judge(8_000, List.of(fault)).operations()).isZero();
     }
 }

@@ -58,7 +58,7 @@ class MembershipIT {
     private static RunHistory growAndShrink(RealCluster cluster) throws InterruptedException {
         try (HoldfastClient library = Scenarios.library(cluster);
                 ClientLoadRun load = MixedLoad.start(MixedLoad.plan(CLIENTS), library);
-                ServiceProbe probe = new ServiceProbe(Names.fresh("probe"), new ClientCaller(library))) {
+                ServiceProbe probe = new ServiceProbe(Names.fresh("probe"), new ClientCaller(library), Duration.ZERO)) {
             moreGrants(load);
             for (int members = 2; members <= 5; members++) {
                 add(cluster, library);

@@ -60,7 +60,7 @@ class UpgradeIT {
         WireGrant held = client.mustAcquire(client.request(lock, LASTING, Duration.ZERO));
         try (HoldfastClient library = Scenarios.library(cluster);
                 ClientLoadRun load = MixedLoad.start(MixedLoad.plan(CLIENTS), cluster, library);
-                ServiceProbe probe = new ServiceProbe(Names.fresh("probe"), new ClientCaller(library))) {
+                ServiceProbe probe = new ServiceProbe(Names.fresh("probe"), new ClientCaller(library), Duration.ZERO)) {
             moreGrants(load);
             for (NodeProcess node : leaderLast(cluster)) {
                 assertThat(levels(cluster))

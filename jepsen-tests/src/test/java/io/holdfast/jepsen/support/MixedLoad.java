@@ -28,7 +28,8 @@ public final class MixedLoad {
         System.out.println("load: -Dholdfast.seed=" + seed);
         List<String> locks =
                 IntStream.range(0, 4).mapToObj(i -> Names.fresh("load")).toList();
-        return new LoadPlan(seed, clients, locks, List.of(RecordedMode.EXCLUSIVE), Duration.ofSeconds(1));
+        return new LoadPlan(
+                seed, clients, locks, List.of(RecordedMode.EXCLUSIVE), Duration.ofSeconds(1), false, Duration.ZERO);
     }
 
     /** Half of the clients use the library, half use the protocol directly. */

@@ -62,7 +62,7 @@ public final class Scenarios {
     public static Figures failover(RealCluster cluster, int kills) {
         List<Long> gaps = new ArrayList<>();
         try (HoldfastClient library = library(cluster);
-                ServiceProbe probe = new ServiceProbe(Names.fresh("probe"), new ClientCaller(library))) {
+                ServiceProbe probe = new ServiceProbe(Names.fresh("probe"), new ClientCaller(library), Duration.ZERO)) {
             for (int i = 0; i < kills; i++) {
                 probe.serviceAfter(System.nanoTime(), PATIENCE);
                 NodeProcess leader = cluster.leader();

@@ -22,11 +22,6 @@ public record LoggedEvent(long ordinal, long logIndex, long leaseTimeNanos, long
         RecordChecks.atLeast(0, wallTimeMillis, "wall time");
     }
 
-    /** Creates an event without a wall time. */
-    public LoggedEvent(long ordinal, long logIndex, long leaseTimeNanos, Event event) {
-        this(ordinal, logIndex, leaseTimeNanos, 0, event);
-    }
-
     /** {@return the approximate memory size in bytes, the same on every node} */
     public int size() {
         return switch (event) {

@@ -18,11 +18,6 @@ public sealed interface HeldAt {
         public Known {
             holds = List.copyOf(holds);
         }
-
-        /** Creates an answer for a single moment. */
-        public Known(List<PastHold> holds) {
-            this(holds, false);
-        }
     }
 
     /**

@@ -42,11 +42,6 @@ public sealed interface OwnerImage {
             RecordChecks.ttl(ttlNanos);
             RecordChecks.label(label);
         }
-
-        /** Creates an owner without a principal. */
-        public OneShot(LeaseOwner.OneShot owner, long sequence, long deadlineNanos, long ttlNanos, String label) {
-            this(owner, sequence, deadlineNanos, ttlNanos, label, "");
-        }
     }
 
     /**

@@ -121,11 +121,6 @@ public final class Budget {
         return output > maxOutput;
     }
 
-    /** {@return the units of work that the command can still do} */
-    public long remainingWork() {
-        return maxWork - work;
-    }
-
     /** {@return the units of work that were charged} */
     public long work() {
         return work;

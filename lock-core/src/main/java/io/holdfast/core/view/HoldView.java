@@ -30,27 +30,4 @@ public record HoldView(
         long heldNanos,
         long remainingNanos,
         HoldTerms terms,
-        Optional<RevocationNoticeView> notice) {
-    /** Creates a hold in exclusive mode that is not being revoked. */
-    public HoldView(
-            LockName name,
-            LeaseOwner owner,
-            String label,
-            FencingToken token,
-            long logIndex,
-            long ttlNanos,
-            long heldNanos,
-            long remainingNanos) {
-        this(
-                name,
-                owner,
-                label,
-                token,
-                logIndex,
-                ttlNanos,
-                heldNanos,
-                remainingNanos,
-                HoldTerms.PLAIN,
-                Optional.empty());
-    }
-}
+        Optional<RevocationNoticeView> notice) {}

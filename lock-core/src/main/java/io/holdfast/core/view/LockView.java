@@ -18,9 +18,4 @@ public record LockView(
         holders = List.copyOf(holders);
         waiters = List.copyOf(waiters);
     }
-
-    /** Creates a lock without a lock-delay. */
-    public LockView(LockName name, List<HoldView> holders, List<WaiterView> waiters, int waiterCount) {
-        this(name, holders, waiters, waiterCount, 0);
-    }
 }

@@ -22,9 +22,4 @@ public record SessionView(
         int holds,
         int waits,
         String metadata,
-        String namespace) {
-    /** Creates a session without metadata and namespace. */
-    public SessionView(SessionId session, String label, long ttlNanos, long remainingNanos, int holds, int waits) {
-        this(session, label, ttlNanos, remainingNanos, holds, waits, "", "");
-    }
-}
+        String namespace) {}

@@ -56,11 +56,11 @@ class EventRingTest {
     @Test
     void a_copy_does_not_change_with_the_ring() {
         EventRing ring = new EventRing(1);
-        LoggedEvent first = new LoggedEvent(1, 1, 0, event());
+        LoggedEvent first = new LoggedEvent(1, 1, 0, 0, event());
         ring.put(first);
 
         EventRing copy = ring.copy(1, 1);
-        ring.put(new LoggedEvent(2, 2, 0, event()));
+        ring.put(new LoggedEvent(2, 2, 0, 0, event()));
 
         assertThat(copy.get(1)).isEqualTo(first);
     }
@@ -70,7 +70,7 @@ class EventRingTest {
         EventRing ring = new EventRing(1);
         for (int i = 0; i < EVENTS; i++) {
             Event event = event();
-            ring.put(new LoggedEvent(1, 1, 0, event));
+            ring.put(new LoggedEvent(1, 1, 0, 0, event));
             String own = event.lock().map(LockName::value).orElse("a");
 
             for (String name : List.of(own, own + "a", own.replace('a', 'š'), own.replace('b', 'a'), text())) {

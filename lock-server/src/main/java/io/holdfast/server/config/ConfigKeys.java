@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -229,20 +228,6 @@ public final class ConfigKeys {
             add(count("http.max-connections", "10000", 1, 1_000_000, """
             Maximum number of connections of HTTP clients; more are closed at once. Each waiting acquire and each event
             stream needs one."""));
-
-    /** Explanations that belong to a whole group of keys, or to the list of members. */
-    static final Map<String, String> GROUPS =
-            Map.of("clients", """
-            Limits for each client.""", MEMBERS, """
-            The members of the cluster, 1 to 9. Three survive the loss of one, five the loss of two. A new cluster
-            starts when all of them run, so the list must be the same on every node. Later the cluster stores its
-            members itself (see 'holdfast cluster members'), but a node that has lost its data asks the nodes in this
-            list. Update it on all nodes after members were added or removed.""", "bind", """
-            The addresses on which this node listens, if they differ from those above: behind a NAT, in a container, or
-            to listen on all addresses of the machine (0.0.0.0:7401).""", "tls", """
-            Encryption of all ports except bind.metrics. 'holdfast certs' makes the files. Their names are relative to
-            the folder of this file. When they change, the node uses them for new connections within seconds.""", "http", """
-            Settings of the port for HTTP clients (bind.http).""");
 
     private ConfigKeys() {}
 

@@ -12,6 +12,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The files in {@code config/} at the project's root. */
 class ReadyConfigurationsTest {
+    /** Explanations that belong to a whole group of keys, or to the list of members. */
+    private static final Map<String, String> GROUPS =
+            Map.of("clients", """
+            Limits for each client.""", ConfigKeys.MEMBERS, """
+            The members of the cluster, 1 to 9. Three survive the loss of one, five the loss of two. A new cluster
+            starts when all of them run, so the list must be the same on every node. Later the cluster stores its
+            members itself (see 'holdfast cluster members'), but a node that has lost its data asks the nodes in this
+            list. Update it on all nodes after members were added or removed.""", "bind", """
+            The addresses on which this node listens, if they differ from those above: behind a NAT, in a container, or
+            to listen on all addresses of the machine (0.0.0.0:7401).""", "tls", """
+            Encryption of all ports except bind.metrics. 'holdfast certs' makes the files. Their names are relative to
+            the folder of this file. When they change, the node uses them for new connections within seconds.""", "http", """
+            Settings of the port for HTTP clients (bind.http).""");
+
     private static final Path CONFIG = Path.of("..", "config");
 
     private static final String HEAD = """
@@ -92,11 +106,11 @@ class ReadyConfigurationsTest {
                 .filter(door -> door.name().equals(group))
                 .map(door -> "Settings of the port for " + door.protocol() + " clients (bind." + group + ").")
                 .findFirst()
-                .orElse(ConfigKeys.GROUPS.getOrDefault(group, ""));
+                .orElse(GROUPS.getOrDefault(group, ""));
     }
 
     private static String members() {
-        StringBuilder text = new StringBuilder(comment("", ConfigKeys.GROUPS.getOrDefault(ConfigKeys.MEMBERS, "")));
+        StringBuilder text = new StringBuilder(comment("", GROUPS.getOrDefault(ConfigKeys.MEMBERS, "")));
         for (ConfigKey<?> key : ConfigKeys.OF_MEMBER) {
             text.append("#   %-7s ".formatted(key.name()))
                     .append(key.explanation())

@@ -32,8 +32,8 @@ final class SampleImages {
     private static final SessionId SESSION = new SessionId(0x0123456789abcdefL, 0xfedcba9876543210L);
     private static final RequestId ID = new RequestId(0x1111222233334444L, 0x5555666677778888L);
     private static final OwnerImage BY_SESSION = new OwnerImage.OfSession(SESSION);
-    private static final OwnerImage BY_ONE =
-            new OwnerImage.OneShot(new LeaseOwner.OneShot("worker-7"), 11, 22 * SECOND, 10 * SECOND, "host-3 pid 411");
+    private static final OwnerImage BY_ONE = new OwnerImage.OneShot(
+            new LeaseOwner.OneShot("worker-7"), 11, 22 * SECOND, 10 * SECOND, "host-3 pid 411", "");
     private static final LockName NAME = new LockName("orders/42");
     private static final RequestIdentity IDENTIFIED = new RequestIdentity.Identified(ID, 12 * SECOND);
     private static final RequestIdentity NUMBERED = new RequestIdentity.Numbered(300, 297);
@@ -119,7 +119,7 @@ final class SampleImages {
         images.putAll(ofLevel2());
         SampleEvents.all()
                 .forEach((name, event) -> images.put(
-                        "event-" + name, new Image.OfEvent(new LoggedEvent(258, 1_234, 17 * SECOND, event))));
+                        "event-" + name, new Image.OfEvent(new LoggedEvent(258, 1_234, 17 * SECOND, 0, event))));
         images.put(
                 "event-with-wall-time",
                 new Image.OfEvent(new LoggedEvent(

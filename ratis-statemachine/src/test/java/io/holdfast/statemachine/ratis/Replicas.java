@@ -215,8 +215,8 @@ public final class Replicas implements AutoCloseable {
                         .orElseThrow()
                         .raftAddress(),
                 folder,
-                RaftNodeConfig.DEFAULT_ELECTION_TIMEOUT_MIN,
-                RaftNodeConfig.DEFAULT_ELECTION_TIMEOUT_MAX,
+                Duration.ofMillis(500),
+                Duration.ofMillis(750),
                 DiskState.DEFAULT_RESERVE_BYTES,
                 snapshots,
                 List.of(),

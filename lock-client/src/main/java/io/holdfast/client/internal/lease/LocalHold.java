@@ -66,10 +66,6 @@ public final class LocalHold {
         return name;
     }
 
-    public long token() {
-        return token;
-    }
-
     boolean isSession() {
         return name.equals(SESSION);
     }

@@ -8,6 +8,7 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
+import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.SessionId;
@@ -49,7 +50,9 @@ class ResponseMapperTest {
             2,
             10_000_000_000L,
             1_999_999L,
-            9_998_000_001L);
+            9_998_000_001L,
+            HoldTerms.PLAIN,
+            Optional.empty());
     private static final Hold SHOWN = Hold.newBuilder()
             .setName("orders/42")
             .setOwner(Requests.owner("A"))
@@ -151,7 +154,7 @@ class ResponseMapperTest {
     void sessions_are_opened_renewed_and_closed() {
         SessionId id = new SessionId(0x1020304050607080L, 3);
         door.store.answerNext(
-                new Outcome.SessionOpened(new SessionView(id, "host-a", 5_000_000_000L, 4_999_999_999L, 2, 1)));
+                new Outcome.SessionOpened(new SessionView(id, "host-a", 5_000_000_000L, 4_999_999_999L, 2, 1, "", "")));
         OpenSessionResponse opened = door.sessions()
                 .openSession(OpenSessionRequest.newBuilder()
                         .setSessionId(Requests.id(3))

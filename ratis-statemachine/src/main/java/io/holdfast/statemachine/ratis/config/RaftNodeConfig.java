@@ -1,7 +1,6 @@
 package io.holdfast.statemachine.ratis.config;
 
 import io.holdfast.core.keyspace.KeyspaceType;
-import io.holdfast.statemachine.disk.DiskState;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,11 +34,6 @@ public record RaftNodeConfig(
         SnapshotPolicy snapshots,
         List<KeyspaceType> keyspaces,
         PeerTls tls) {
-    /** Default of {@link #electionTimeoutMin}. It allows a failover within a second, and is long enough for a busy machine with two cores. */
-    public static final Duration DEFAULT_ELECTION_TIMEOUT_MIN = Duration.ofMillis(500);
-
-    /** Default of {@link #electionTimeoutMax}. */
-    public static final Duration DEFAULT_ELECTION_TIMEOUT_MAX = Duration.ofMillis(750);
 
     /** Copies the lists and rejects invalid values. The two election timeouts must differ, because nodes that become candidates at the same time elect no leader. */
     public RaftNodeConfig {
@@ -57,37 +51,6 @@ public record RaftNodeConfig(
         if (diskReserveBytes < 0) {
             throw new IllegalArgumentException("the disk reserve of " + diskReserveBytes + " bytes is negative");
         }
-    }
-
-    /**
-     * Creates a configuration without keyspaces and TLS, with default values for the disk reserve and the snapshots. The node listens on its own Raft address.
-     *
-     * @param cluster see the record
-     * @param nodeId see the record
-     * @param members see the record
-     * @param folder see the record
-     * @param electionTimeoutMin see the record
-     * @param electionTimeoutMax see the record
-     */
-    public RaftNodeConfig(
-            String cluster,
-            String nodeId,
-            List<Member> members,
-            Path folder,
-            Duration electionTimeoutMin,
-            Duration electionTimeoutMax) {
-        this(
-                cluster,
-                nodeId,
-                members,
-                find(members, nodeId).raftAddress(),
-                folder,
-                electionTimeoutMin,
-                electionTimeoutMax,
-                DiskState.DEFAULT_RESERVE_BYTES,
-                SnapshotPolicy.DEFAULT,
-                List.of(),
-                PeerTls.none());
     }
 
     /** {@return this node} */
