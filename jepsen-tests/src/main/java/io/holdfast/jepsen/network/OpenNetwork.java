@@ -4,8 +4,13 @@ package io.holdfast.jepsen.network;
 public final class OpenNetwork implements Network {
     @Override
     public Site site(String node) {
-        var ports = FreePorts.free(3);
-        return Site.plain(NodeAddress.of(node, "127.0.0.1", ports.get(0), ports.get(1), door -> ports.get(2)));
+        var ports = FreePorts.free(2);
+        return Site.plain(NodeAddress.of(
+                node,
+                "127.0.0.1",
+                ports.get(0),
+                ports.get(1),
+                door -> FreePorts.free(1).getFirst()));
     }
 
     @Override

@@ -38,17 +38,16 @@ public final class DoorPort implements AutoCloseable {
     private static final int THREADS = 2;
 
     private final EventLoopGroup threads;
-    private final Channel socket;
+    private final ServerBootstrap server;
     private final DoorNotifier notifier;
 
     /**
-     * Opens a door and starts to listen.
+     * Opens a door, which does not listen yet.
      *
      * @param endpoint executes the commands of the door
-     * @throws IOException if a setting of the door or the address cannot be used
+     * @throws IOException if a setting of the door cannot be used
      */
-    public DoorPort(DoorEndpoint endpoint, HostPort address, ServerConfig config, DoorSecurity security)
-            throws IOException {
+    public DoorPort(DoorEndpoint endpoint, ServerConfig config, DoorSecurity security) throws IOException {
         FrontDoor door = endpoint.door();
         Settings settings = new Settings(door, config);
         OpenDoor opened = door.open(settings);
@@ -61,7 +60,7 @@ public final class DoorPort implements AutoCloseable {
         ChannelFactory<ServerChannel> limited = () -> new LimitedServerChannel(maxConnections, port, access.limits());
         threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory(door.name(), true));
         notifier = new DoorNotifier(door, opened);
-        ChannelFuture bound = new ServerBootstrap()
+        server = new ServerBootstrap()
                 .group(threads)
                 .channelFactory(limited)
                 .childOption(ChannelOption.TCP_NODELAY, true)
@@ -75,14 +74,15 @@ public final class DoorPort implements AutoCloseable {
                                 new DoorConnection(
                                         endpoint, access, client.remoteAddress(), limits, settings.maxCommandBytes()));
                     }
-                })
-                .bind(address.host(), address.port())
-                .awaitUninterruptibly();
+                });
+    }
+
+    /** Starts to listen. The {@link #notifier} must get log entries before, so that no subscriber misses a message. */
+    public void listen(HostPort address) throws IOException {
+        ChannelFuture bound = server.bind(address.host(), address.port()).awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            var unused = threads.shutdownGracefully();
             throw new IOException("cannot listen on " + address, bound.cause());
         }
-        socket = bound.channel();
     }
 
     private record Settings(FrontDoor door, ServerConfig config) implements DoorContext {
@@ -129,7 +129,6 @@ public final class DoorPort implements AutoCloseable {
     @Override
     public void close() {
         notifier.close();
-        socket.close().syncUninterruptibly();
         threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
     }
 }

@@ -299,7 +299,9 @@ public final class Node implements AutoCloseable {
             return;
         }
         try {
-            doorPorts.add(new DoorPort(endpoint, listen.get(), config, security));
+            DoorPort port = new DoorPort(endpoint, config, security);
+            doorPorts.add(port);
+            port.listen(listen.get());
         } catch (IOException e) {
             close();
             throw new StartException(

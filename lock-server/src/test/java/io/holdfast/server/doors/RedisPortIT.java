@@ -145,7 +145,9 @@ class RedisPortIT {
         PermissionCases.create(node, access);
         HostPort address = HostPort.parse(TestNode.freeAddress()).orElseThrow();
         ServerConfig config = TestNode.config(folder, "n1", folder.resolve("data"));
-        opened.add(new DoorPort(node.door.doorEndpoints().getFirst(), address, config, DoorSecurity.plain(access)));
+        DoorPort door = new DoorPort(node.door.doorEndpoints().getFirst(), config, DoorSecurity.plain(access));
+        opened.add(door);
+        door.listen(address);
         port = address.port();
         node.store.wasCurrent(OptionalLong.of(0));
         Client client = new Client();
