@@ -664,6 +664,7 @@
             </includes>
             <palantirJavaFormat>
               <version>${palantir-java-format.version}</version>
+              <formatJavadoc>true</formatJavadoc>
             </palantirJavaFormat>
             <removeUnusedImports/>
           </java>

@@ -20,7 +20,9 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 
-/** Compiles each mutant into a folder of its own and runs its tests. The script {@code mutants} starts it in lock-core. */
+/**
+ * Compiles each mutant into a folder of its own and runs its tests. The script {@code mutants} starts it in lock-core.
+ */
 final class MutantRun {
     private static final int TIME_LIMIT_MINUTES = 5;
 

@@ -14,7 +14,10 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** The process that {@code compare} starts for each lock service and round, so that one client library cannot influence another. */
+/**
+ * The process that {@code compare} starts for each lock service and round, so that one client library cannot influence
+ * another.
+ */
 @Command(name = "measure", hidden = true, description = "Makes the measurements of one plan of 'compare'.")
 final class MeasureCommand implements Callable<Integer> {
     /**

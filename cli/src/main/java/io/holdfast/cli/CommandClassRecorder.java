@@ -9,7 +9,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 
-/** Runs the most common commands once, so that the JVM can record which classes they use. The launcher creates a class archive from that, which makes later commands start faster. */
+/**
+ * Runs the most common commands once, so that the JVM can record which classes they use. The launcher creates a class
+ * archive from that, which makes later commands start faster.
+ */
 final class CommandClassRecorder {
     private static final String DATA = "--data";
 

@@ -15,7 +15,8 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 /**
  * Writes the help of a command: at most 80 columns wide, and short enough for one screen.
  *
- * <p>The options of the command come first. The options that all commands share follow in a few lines; {@code holdfast help connection} explains them.
+ * <p>The options of the command come first. The options that all commands share follow in a few lines; {@code holdfast
+ * help connection} explains them.
  */
 final class HelpText {
     private static final String SECTION = "all";

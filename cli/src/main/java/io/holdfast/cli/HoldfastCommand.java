@@ -103,7 +103,8 @@ final class HoldfastCommand {
     /**
      * Adds the subcommand that the first word names, or all subcommands if it names none.
      *
-     * <p>Picocli reads the annotations of each subcommand that is added. For all of them, this takes longer than a call to the cluster.
+     * <p>Picocli reads the annotations of each subcommand that is added. For all of them, this takes longer than a call
+     * to the cluster.
      */
     static void addSubcommands(CommandLine line, List<String> words) {
         String named = words.isEmpty() ? "" : words.get(0);

@@ -95,7 +95,8 @@ public final class Main {
     /**
      * Runs a command.
      *
-     * @param earlier the failure of a first try, which removed invisible characters from names; if it is given, names are used as typed
+     * @param earlier the failure of a first try, which removed invisible characters from names; if it is given, names
+     *     are used as typed
      */
     private static int execute(List<String> words, @Nullable Exception earlier) {
         CommandLine line = commandLine(words, earlier == null ? CommandLine.defaultFactory() : NameConverter.asTyped());
@@ -225,7 +226,9 @@ public final class Main {
         return wantsJson(parsed.originalArgs().toArray(String[]::new));
     }
 
-    /** {@return whether the user wants JSON}. This does not use picocli, which may have failed to parse the arguments. */
+    /**
+     * {@return whether the user wants JSON}. This does not use picocli, which may have failed to parse the arguments.
+     */
     private static boolean wantsJson(String[] arguments) {
         if (arguments.length > 0 && arguments[0].equals("run")) {
             return false; // 'run' has no such option, but the user's command may have one

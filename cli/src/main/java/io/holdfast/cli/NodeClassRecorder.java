@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Runs a node for a moment, so that the JVM can record which classes it uses. The launcher creates a class archive from that, which makes later nodes start faster. */
+/**
+ * Runs a node for a moment, so that the JVM can record which classes it uses. The launcher creates a class archive from
+ * that, which makes later nodes start faster.
+ */
 final class NodeClassRecorder {
     private NodeClassRecorder() {}
 

@@ -7,7 +7,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 
-/** Moves options that stand before the command to the place after it: {@code --endpoints A acquire x} becomes {@code acquire --endpoints A x}. */
+/**
+ * Moves options that stand before the command to the place after it: {@code --endpoints A acquire x} becomes
+ * {@code acquire --endpoints A x}.
+ */
 final class WordOrder {
     /** The options with a value that nearly all commands have. */
     private static final Set<String> WITH_VALUE = Set.of(
@@ -29,7 +32,8 @@ final class WordOrder {
      *
      * @param words the arguments of the process
      * @param commands the names of the commands
-     * @return the command, if there is one, then the options before it, then the rest; {@code help X} becomes {@code X --help}
+     * @return the command, if there is one, then the options before it, then the rest; {@code help X} becomes {@code X
+     *     --help}
      */
     static List<String> reorder(List<String> words, Collection<String> commands) {
         int at = 0;

@@ -26,7 +26,10 @@ import java.util.stream.Collectors;
  * @param err all of its stderr
  */
 public record CommandLineRun(int code, String out, String err) {
-    /** Runs a command of {@code holdfast} with the class path of this test, but without a log, as the launcher does. Its output must fit into a pipe. */
+    /**
+     * Runs a command of {@code holdfast} with the class path of this test, but without a log, as the launcher does. Its
+     * output must fit into a pipe.
+     */
     public static CommandLineRun of(String... arguments) throws IOException, InterruptedException {
         return run(ClassPaths.ALL, arguments);
     }

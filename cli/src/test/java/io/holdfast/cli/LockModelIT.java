@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Modes, sets, tokens, elections and sessions at the command line, each command a process, on a cluster of one node. */
+/**
+ * Modes, sets, tokens, elections and sessions at the command line, each command a process, on a cluster of one node.
+ */
 @Tag("faults")
 @Timeout(120)
 final class LockModelIT {

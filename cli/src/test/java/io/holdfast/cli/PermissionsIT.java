@@ -138,7 +138,10 @@ class PermissionsIT {
                 .contains("\"principal\":\"ops\"", "AccessService/ChangeAccess", "\"reason\":\"ACCESS_DENIED\"");
     }
 
-    /** Replaces the token in the client's file by that of another principal, and removes the old one, while the client works. */
+    /**
+     * Replaces the token in the client's file by that of another principal, and removes the old one, while the client
+     * works.
+     */
     private void replaceWithoutFailure(HoldfastClient client, String admin, String oldId) throws Exception {
         Path file = folder.resolve("shop-token");
         Files.copy(file, folder.resolve("old-token"));

@@ -33,7 +33,9 @@ import java.util.stream.Stream;
  */
 final class LinuxPackages {
     /**
-     * The second line is for diagnosis: jcmd and flight recordings. Without {@code jdk.management.agent}, because with it {@code jlink} does not always create the same file (<a href="https://bugs.openjdk.org/browse/JDK-8392531">JDK-8392531</a>).
+     * The second line is for diagnosis: jcmd and flight recordings. Without {@code jdk.management.agent}, because with
+     * it {@code jlink} does not always create the same file (<a
+     * href="https://bugs.openjdk.org/browse/JDK-8392531">JDK-8392531</a>).
      */
     private static final String MODULES = "java.base,java.logging,java.management,java.naming,java.net.http,java.sql,"
             + "jdk.httpserver,jdk.management,jdk.net,jdk.unsupported,"
@@ -41,7 +43,9 @@ final class LinuxPackages {
 
     private static final List<String> SYSTEM_PACKAGES = List.of("libc6", "libgcc-s1", "libstdc++6", "dash");
 
-    /** The files of these packages that the image needs. Newer versions of Debian have them in /usr, and a link to it. */
+    /**
+     * The files of these packages that the image needs. Newer versions of Debian have them in /usr, and a link to it.
+     */
     private static final Pattern SYSTEM_FILE = Pattern.compile(
             "(?:/usr)?(/lib(?:64)?/(?:[^/]+-linux-gnu[^/]*/)?[^/]+\\.so[.0-9]*|/bin/dash)|(/usr/share/doc/[^/]+/copyright)");
 

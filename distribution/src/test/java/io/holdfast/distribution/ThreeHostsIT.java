@@ -36,7 +36,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes from the Debian package, each in a network namespace with its own address, with TLS on all ports and permissions. */
+/**
+ * Three nodes from the Debian package, each in a network namespace with its own address, with TLS on all ports and
+ * permissions.
+ */
 class ThreeHostsIT {
     private static final Duration START = Duration.ofMinutes(2);
     private static final int CLIENTS = 4;
@@ -153,7 +156,10 @@ class ThreeHostsIT {
         }
     }
 
-    /** {@return how often this client got the lock}. Fails if one request fails, or if a token is not greater than the one before. */
+    /**
+     * {@return how often this client got the lock}. Fails if one request fails, or if a token is not greater than the
+     * one before.
+     */
     private static int lockAgainAndAgain(HoldfastClient client, String name, AtomicBoolean isStopped)
             throws InterruptedException {
         int count = 0;

@@ -182,7 +182,8 @@ public final class AccessAdmin {
     /**
      * Determines whether the cluster refuses requests without credentials.
      *
-     * @param isRequired true to refuse them. There must be a principal with an access token and the permission admin for all locks
+     * @param isRequired true to refuse them. There must be a principal with an access token and the permission admin
+     *     for all locks
      * @throws HoldfastException if no leader answers in time, or there is no such principal
      * @throws InterruptedException if the thread is interrupted; the change may be made nevertheless
      */

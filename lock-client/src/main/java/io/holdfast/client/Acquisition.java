@@ -17,9 +17,11 @@ public sealed interface Acquisition {
      *
      * @param reason why
      * @param holder the present holder, if there is one
-     * @param name with {@link Reason#OTHER_KIND} and {@link Reason#PART_OF_SET} the lock that is the reason, which can be any lock of a set; otherwise empty
+     * @param name with {@link Reason#OTHER_KIND} and {@link Reason#PART_OF_SET} the lock that is the reason, which can
+     *     be any lock of a set; otherwise empty
      * @param capacity with {@link Reason#OTHER_KIND} the capacity of the semaphore, or 0 if it is a lock; otherwise 0
-     * @param cycle with {@link Reason#DEADLOCK} who waits for whom, starting and ending with the session; empty in the response to a repeated request
+     * @param cycle with {@link Reason#DEADLOCK} who waits for whom, starting and ending with the session; empty in the
+     *     response to a repeated request
      */
     record NotGranted(Reason reason, Optional<Holder> holder, String name, int capacity, List<WaitEdge> cycle)
             implements Acquisition {
@@ -41,13 +43,22 @@ public sealed interface Acquisition {
 
     /** Why a lock was not granted. */
     enum Reason {
-        /** Another client holds the lock, and the request does not wait. Also if the lock is reserved for a set that is first in the queue, or a lock delay is not over. */
+        /**
+         * Another client holds the lock, and the request does not wait. Also if the lock is reserved for a set that is
+         * first in the queue, or a lock delay is not over.
+         */
         HELD,
         /** The same one-shot owner already holds the lock, or waits for it, with another request. */
         OWNER_BUSY,
-        /** The same session already holds the lock, or waits for it, in another mode. Convert the hold, or give up the wait first. */
+        /**
+         * The same session already holds the lock, or waits for it, in another mode. Convert the hold, or give up the
+         * wait first.
+         */
         OTHER_MODE,
-        /** The name is in use as a lock and the request is for a semaphore, or the reverse, or the semaphore has another capacity. */
+        /**
+         * The name is in use as a lock and the request is for a semaphore, or the reverse, or the semaphore has another
+         * capacity.
+         */
         OTHER_KIND,
         /** The same session already holds a part of the requested locks in another combination. */
         PART_OF_SET,

@@ -68,7 +68,8 @@ public final class AsyncCalls {
      * Takes a lock, and renews it until it is closed; see {@link Locks#hold(LockRequest, RenewalTerms, LeaseListener)}.
      *
      * @param request the lock, how long to wait for it, and the settings; its owner must be a one-shot owner
-     * @param terms until when to renew the lock. To interrupt the holder after a loss, name its thread here, because this call runs in another one
+     * @param terms until when to renew the lock. To interrupt the holder after a loss, name its thread here, because
+     *     this call runs in another one
      * @param listener is told about renewals and the loss of the lock
      * @return the lock; fails with {@link HoldfastException.NotAcquired} if it is not available
      */

@@ -64,7 +64,8 @@ public final class ClientBuilder {
     }
 
     /**
-     * Sets how far the rates of two clocks may differ. The client stops relying on a lease earlier by this part of the TTL.
+     * Sets how far the rates of two clocks may differ. The client stops relying on a lease earlier by this part of the
+     * TTL.
      *
      * @param share 0 to 0.5; the default is 0.01 (1 %)
      * @return this
@@ -78,7 +79,8 @@ public final class ClientBuilder {
     }
 
     /**
-     * Sets the threads for listeners and asynchronous calls. Each asynchronous call that waits for a lock uses one thread.
+     * Sets the threads for listeners and asynchronous calls. Each asynchronous call that waits for a lock uses one
+     * thread.
      *
      * @param threads shut it down after the client; by default, the client has its own threads
      * @return this
@@ -89,7 +91,9 @@ public final class ClientBuilder {
     }
 
     /**
-     * Sets a namespace, so that applications can share a cluster without sharing locks. With the namespace {@code shop}, this client's lock {@code orders/42} is the lock {@code shop/orders/42} of the cluster, and the client lists and watches only locks of the namespace. This does not protect locks from other clients.
+     * Sets a namespace, so that applications can share a cluster without sharing locks. With the namespace
+     * {@code shop}, this client's lock {@code orders/42} is the lock {@code shop/orders/42} of the cluster, and the
+     * client lists and watches only locks of the namespace. This does not protect locks from other clients.
      *
      * @param name the first part of all names, without the slash after it; empty for none
      * @return this
@@ -100,7 +104,8 @@ public final class ClientBuilder {
     }
 
     /**
-     * Encrypts the connections. The certificates of the nodes (tls.certificate) must contain the host names of their endpoints.
+     * Encrypts the connections. The certificates of the nodes (tls.certificate) must contain the host names of their
+     * endpoints.
      *
      * @param how whom to trust, and the client's own certificate
      * @return this
@@ -111,7 +116,8 @@ public final class ClientBuilder {
     }
 
     /**
-     * Sends an access token with each request, for nodes that require one (access.tokens). Without {@link #tls}, others in the network can read it.
+     * Sends an access token with each request, for nodes that require one (access.tokens). Without {@link #tls}, others
+     * in the network can read it.
      *
      * @param token 16 to 256 visible ASCII characters
      * @return this
@@ -133,9 +139,11 @@ public final class ClientBuilder {
     }
 
     /**
-     * Sends the access token in a file with each request. The client reads the file again when it has changed, so a token can be replaced while the program runs.
+     * Sends the access token in a file with each request. The client reads the file again when it has changed, so a
+     * token can be replaced while the program runs.
      *
-     * @param file its first line that is neither empty nor a comment is the token; without such a line, requests carry none. If the token is removed from the file later, the client continues to use it
+     * @param file its first line that is neither empty nor a comment is the token; without such a line, requests carry
+     *     none. If the token is removed from the file later, the client continues to use it
      * @return this
      * @throws HoldfastException.InvalidArgument if the file cannot be read, or the token is not valid
      */
@@ -165,7 +173,8 @@ public final class ClientBuilder {
     }
 
     /**
-     * Replaces the clocks, threads and connections of the client, for test kits. Applications can test with {@code InMemoryHoldfast} from the module {@code lock-testing}.
+     * Replaces the clocks, threads and connections of the client, for test kits. Applications can test with
+     * {@code InMemoryHoldfast} from the module {@code lock-testing}.
      *
      * @param replacements what to use instead
      * @return this

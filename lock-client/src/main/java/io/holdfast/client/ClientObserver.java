@@ -3,7 +3,10 @@ package io.holdfast.client;
 import java.time.Duration;
 import java.util.List;
 
-/** Observes what a client does, to measure or trace it; see the package {@code io.holdfast.client.observe}. The threads of the client call these methods, so they must not block. Their exceptions are logged and have no other effect. */
+/**
+ * Observes what a client does, to measure or trace it; see the package {@code io.holdfast.client.observe}. The threads
+ * of the client call these methods, so they must not block. Their exceptions are logged and have no other effect.
+ */
 public interface ClientObserver {
     /** Ignores everything. */
     ClientObserver NONE = new ClientObserver() {};

@@ -34,7 +34,8 @@ import java.util.function.Predicate;
 /**
  * Operations for administrators of a cluster. Thread safe; calls block.
  *
- * <p>If a node refuses an operation, the call throws {@link HoldfastException.OperationRefused}, and nothing has changed.
+ * <p>If a node refuses an operation, the call throws {@link HoldfastException.OperationRefused}, and nothing has
+ * changed.
  */
 public final class ClusterAdmin {
     /** A node needs less to transfer leadership or to change the members. */
@@ -231,7 +232,8 @@ public final class ClusterAdmin {
     }
 
     /**
-     * Asks all known nodes for their status. Needs no leader. Faster than {@link HoldfastClient#clusterStatus}, because it does not request digests.
+     * Asks all known nodes for their status. Needs no leader. Faster than {@link HoldfastClient#clusterStatus}, because
+     * it does not request digests.
      *
      * @return the nodes
      */
@@ -263,7 +265,8 @@ public final class ClusterAdmin {
     }
 
     /**
-     * Receives a backup of the whole state from one node. Needs no leader. If this method returns, the backup is complete and unchanged.
+     * Receives a backup of the whole state from one node. Needs no leader. If this method returns, the backup is
+     * complete and unchanged.
      *
      * @param nodeId the node; empty for a follower, or the leader if no follower answers
      * @param out receives the file, and stays open

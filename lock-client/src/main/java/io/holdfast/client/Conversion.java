@@ -5,7 +5,8 @@ import java.util.Optional;
 /** The result of converting a hold from exclusive to shared or back. */
 public sealed interface Conversion {
     /**
-     * The hold has the new mode. No other client had the lock in between. The old token and the old {@link Grant} are no longer valid.
+     * The hold has the new mode. No other client had the lock in between. The old token and the old {@link Grant} are
+     * no longer valid.
      *
      * @param grant the hold, with a new token and a renewed lease
      */
@@ -19,7 +20,8 @@ public sealed interface Conversion {
     record NotHeld(Optional<Holder> holder) implements Conversion {}
 
     /**
-     * Others share the lock, so it cannot become exclusive. Nothing has changed. The cluster does not wait for the others, because two holders could then wait for each other.
+     * Others share the lock, so it cannot become exclusive. Nothing has changed. The cluster does not wait for the
+     * others, because two holders could then wait for each other.
      *
      * @param holders the number of present holders
      */

@@ -19,7 +19,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Returns events in the order of the log, each once. If a node fails, the stream continues at another node. For one thread at a time. */
+/**
+ * Returns events in the order of the log, each once. If a node fails, the stream continues at another node. For one
+ * thread at a time.
+ */
 public final class EventStream implements Watch.Source<LockEvent> {
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
 

@@ -9,7 +9,9 @@ import java.util.Optional;
 /**
  * A lock that was granted to this process. Thread safe.
  *
- * <p>The process may rely on it until the deadline, which is {@code sent + TTL × (1 − drift)} on its monotonic clock. {@code sent} is the time at which the request was <em>sent</em>. So the deadline passes before the cluster can grant the lock to another client, if the rates of the clocks differ by less than the drift.
+ * <p>The process may rely on it until the deadline, which is {@code sent + TTL × (1 − drift)} on its monotonic clock.
+ * {@code sent} is the time at which the request was <em>sent</em>. So the deadline passes before the cluster can grant
+ * the lock to another client, if the rates of the clocks differ by less than the drift.
  */
 public final class Grant {
     private final Holder hold;

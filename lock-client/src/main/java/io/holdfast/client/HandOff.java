@@ -21,6 +21,8 @@ public sealed interface HandOff {
     /** The next holder is a session that does not exist. Nothing has changed. */
     record NoSuchTarget() implements HandOff {}
 
-    /** The next holder already holds the lock, or waits for it in another mode or as part of a set. Nothing has changed. */
+    /**
+     * The next holder already holds the lock, or waits for it in another mode or as part of a set. Nothing has changed.
+     */
     record TargetBusy() implements HandOff {}
 }

@@ -10,7 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A lock that is held, or several locks as one. The client renews it until it is closed. Any thread may use and close it.
+ * A lock that is held, or several locks as one. The client renews it until it is closed. Any thread may use and close
+ * it.
  *
  * <pre>{@code
  * try (HeldLock lock = client.tryLock("orders/42", Duration.ofSeconds(5))) {
@@ -21,7 +22,9 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p><b>A lock can be lost while it is in use</b>, for example if this process is frozen for longer than its lease. Then {@link #check} throws, {@link #isHeld} returns false, {@link #lostFuture} completes, and the client logs a warning. Only the {@link #token} protects a resource from a late write.
+ * <p><b>A lock can be lost while it is in use</b>, for example if this process is frozen for longer than its lease.
+ * Then {@link #check} throws, {@link #isHeld} returns false, {@link #lostFuture} completes, and the client logs a
+ * warning. Only the {@link #token} protects a resource from a late write.
  */
 public final class HeldLock implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HeldLock.class);
@@ -88,7 +91,8 @@ public final class HeldLock implements AutoCloseable {
     }
 
     /**
-     * Throws an exception unless the lock is held. Needs no network. The lock can be lost right after this call, so pass the token to the resource anyway.
+     * Throws an exception unless the lock is held. Needs no network. The lock can be lost right after this call, so
+     * pass the token to the resource anyway.
      *
      * @throws HoldfastException.LeaseLost if the lock was lost or closed, or its deadline has passed
      */
@@ -124,9 +128,12 @@ public final class HeldLock implements AutoCloseable {
     /**
      * Releases the lock. An interrupt does not stop this, and a second call does nothing.
      *
-     * <p>If no node answers, the client logs a warning, and the lock becomes free when its lease expires. That is not an error, because the work is done.
+     * <p>If no node answers, the client logs a warning, and the lock becomes free when its lease expires. That is not
+     * an error, because the work is done.
      *
-     * @throws HoldfastException.LeaseLost if the lock was lost before, but only if it comes from {@link Locks}. A lock from {@link HoldfastClient#tryLock(String, Duration)} does not throw here: call {@link #check} at the end of the work
+     * @throws HoldfastException.LeaseLost if the lock was lost before, but only if it comes from {@link Locks}. A lock
+     *     from {@link HoldfastClient#tryLock(String, Duration)} does not throw here: call {@link #check} at the end of
+     *     the work
      */
     @Override
     public void close() {

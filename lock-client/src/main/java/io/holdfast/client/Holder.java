@@ -18,7 +18,8 @@ import java.util.Optional;
  * @param remaining the time until the lease expires, in lease time
  * @param terms mode, value and lock delay
  * @param notice present if the lock is being revoked
- * @param ownerDescription describes the holder for people: the label; or, if a Java program has set none, its user, host, process id and name
+ * @param ownerDescription describes the holder for people: the label; or, if a Java program has set none, its user,
+ *     host, process id and name
  */
 public record Holder(
         String name,
@@ -66,7 +67,10 @@ public record Holder(
     /** {@code remaining} of a hold that does not expire: the most ms that fit into 2^63 − 1 ns. */
     private static final Duration NO_EXPIRY = Duration.ofMillis(Long.MAX_VALUE / 1_000_000);
 
-    /** {@return whether the hold ends unless it is renewed. False only for a key without expiry that a Redis client has created} */
+    /**
+     * {@return whether the hold ends unless it is renewed. False only for a key without expiry that a Redis client has
+     * created}
+     */
     public boolean canExpire() {
         return remaining.compareTo(NO_EXPIRY) < 0;
     }

@@ -39,9 +39,13 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>The client renews the lock until it is closed. {@link #lock} and {@link #locks} offer other forms: locks of {@code java.util.concurrent}, read-write locks, semaphores, sets of locks and elections. With {@link #acquire(LockRequest)} you renew and release a lock yourself.
+ * <p>The client renews the lock until it is closed. {@link #lock} and {@link #locks} offer other forms: locks of
+ * {@code java.util.concurrent}, read-write locks, semaphores, sets of locks and elections. With
+ * {@link #acquire(LockRequest)} you renew and release a lock yourself.
  *
- * <p>Calls block. Each call finds the leader, and repeats its request until the cluster answers or {@link ClientBuilder#timeout} is over. The cluster applies a repeated request only once. Errors are {@link HoldfastException}s, which tell whether the request may have had an effect.
+ * <p>Calls block. Each call finds the leader, and repeats its request until the cluster answers or
+ * {@link ClientBuilder#timeout} is over. The cluster applies a repeated request only once. Errors are
+ * {@link HoldfastException}s, which tell whether the request may have had an effect.
  */
 public final class HoldfastClient implements AutoCloseable {
     private final Router router;
@@ -95,7 +99,8 @@ public final class HoldfastClient implements AutoCloseable {
      *
      * @param name the lock
      * @param maxWait how long to wait for it; zero does not wait, {@link LockRequest#FOREVER} has no limit
-     * @return the lock, to be closed; null if another client holds it for longer than that. A try-with-resources statement accepts null
+     * @return the lock, to be closed; null if another client holds it for longer than that. A try-with-resources
+     *     statement accepts null
      * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted; the place in the queue is given up
      */
@@ -134,7 +139,8 @@ public final class HoldfastClient implements AutoCloseable {
     }
 
     /**
-     * Returns a lock as a {@link java.util.concurrent.locks.Lock}. This call does not lock it. See {@link Locks} for other forms.
+     * Returns a lock as a {@link java.util.concurrent.locks.Lock}. This call does not lock it. See {@link Locks} for
+     * other forms.
      *
      * @param name the lock
      * @return an object that uses no resources until it is locked
@@ -154,11 +160,13 @@ public final class HoldfastClient implements AutoCloseable {
     }
 
     /**
-     * Acquires a lock that the caller renews and releases. Usually {@link #tryLock(String, Duration)} is the better choice.
+     * Acquires a lock that the caller renews and releases. Usually {@link #tryLock(String, Duration)} is the better
+     * choice.
      *
      * @param request the lock, its owner, and how long to wait
      * @return granted, or why not
-     * @throws HoldfastException if no leader answers in time, or the request is invalid. If the lock was granted nevertheless, it expires after its TTL
+     * @throws HoldfastException if no leader answers in time, or the request is invalid. If the lock was granted
+     *     nevertheless, it expires after its TTL
      * @throws InterruptedException if the thread is interrupted; the place in the queue is given up
      */
     @CheckReturnValue
@@ -438,7 +446,8 @@ public final class HoldfastClient implements AutoCloseable {
     }
 
     /**
-     * Asks all members for their status, like {@link #clusterStatus()}. Without digests this is cheap, so programs can repeat it.
+     * Asks all members for their status, like {@link #clusterStatus()}. Without digests this is cheap, so programs can
+     * repeat it.
      *
      * @param withDigests whether each node computes the hash of its state, for which it reads all leases
      * @return the status of the cluster

@@ -58,7 +58,10 @@ public abstract sealed class HoldfastException extends RuntimeException {
         }
     }
 
-    /** A lock was lost, and another client may hold it now. Writes to resources that do not check the token may have come too late. */
+    /**
+     * A lock was lost, and another client may hold it now. Writes to resources that do not check the token may have
+     * come too late.
+     */
     public static final class LeaseLost extends HoldfastException {
         private static final long serialVersionUID = 1L;
         private final String name;
@@ -215,7 +218,11 @@ public abstract sealed class HoldfastException extends RuntimeException {
         }
     }
 
-    /** The feature level of the cluster is too low for this request, because a member runs an older version or the cluster has just started. The request had no effect. Try again when all members run the new version; then the level rises by itself. */
+    /**
+     * The feature level of the cluster is too low for this request, because a member runs an older version or the
+     * cluster has just started. The request had no effect. Try again when all members run the new version; then the
+     * level rises by itself.
+     */
     public static final class FeatureLevelTooLow extends HoldfastException {
         private static final long serialVersionUID = 1L;
 
@@ -229,7 +236,10 @@ public abstract sealed class HoldfastException extends RuntimeException {
         }
     }
 
-    /** The request is too old: the cluster no longer knows whether an earlier attempt had an effect. This attempt had none. */
+    /**
+     * The request is too old: the cluster no longer knows whether an earlier attempt had an effect. This attempt had
+     * none.
+     */
     public static final class TooLate extends HoldfastException {
         private static final long serialVersionUID = 1L;
         private final boolean sentOnce;
@@ -267,7 +277,9 @@ public abstract sealed class HoldfastException extends RuntimeException {
             this.reason = reason;
         }
 
-        /** {@return NO_SUCH_MEMBER, ALREADY_MEMBER, CHANGE_UNDER_WAY, MEMBER_NOT_READY, LAST_MEMBER or DISK_UNUSABLE} */
+        /**
+         * {@return NO_SUCH_MEMBER, ALREADY_MEMBER, CHANGE_UNDER_WAY, MEMBER_NOT_READY, LAST_MEMBER or DISK_UNUSABLE}
+         */
         public String reason() {
             return reason;
         }

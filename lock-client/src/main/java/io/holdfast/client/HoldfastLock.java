@@ -16,11 +16,16 @@ import java.util.concurrent.locks.Lock;
 import java.util.stream.Collectors;
 
 /**
- * A lock, or several locks as one, as a {@link Lock}: reentrant for each thread, fair, and renewed while it is held. Thread safe.
+ * A lock, or several locks as one, as a {@link Lock}: reentrant for each thread, fair, and renewed while it is held.
+ * Thread safe.
  *
- * <p>All {@code HoldfastLock}s of a client with the same name are the same lock: a thread that holds it through one object enters it again through another. Threads of one client compete in the same way as different clients do.
+ * <p>All {@code HoldfastLock}s of a client with the same name are the same lock: a thread that holds it through one
+ * object enters it again through another. Threads of one client compete in the same way as different clients do.
  *
- * <p>There are two differences to the locks of the JDK. Methods that lock throw {@link HoldfastException.Unavailable} if no leader answers in time. {@link #unlock} throws {@link HoldfastException.LeaseLost} if the lock was lost; the thread can lock it again afterwards. A thread that is interrupted in {@link #lock} keeps waiting, but at the end of the queue.
+ * <p>There are two differences to the locks of the JDK. Methods that lock throw {@link HoldfastException.Unavailable}
+ * if no leader answers in time. {@link #unlock} throws {@link HoldfastException.LeaseLost} if the lock was lost; the
+ * thread can lock it again afterwards. A thread that is interrupted in {@link #lock} keeps waiting, but at the end of
+ * the queue.
  */
 public final class HoldfastLock implements Lock {
     private final ThreadHolds holds;
@@ -99,7 +104,8 @@ public final class HoldfastLock implements Lock {
     /**
      * Waits until the current thread holds the lock.
      *
-     * @throws HoldfastException.LeaseLost if the thread already holds the lock and has lost it, because its next steps would not be protected
+     * @throws HoldfastException.LeaseLost if the thread already holds the lock and has lost it, because its next steps
+     *     would not be protected
      * @throws HoldfastException.NotAcquired if the thread would wait for itself, or the name is a semaphore
      * @throws HoldfastException.Unavailable if no leader answers in time
      */
@@ -111,7 +117,8 @@ public final class HoldfastLock implements Lock {
     /**
      * Waits until the current thread holds the lock.
      *
-     * @throws InterruptedException if the thread is interrupted, also before this call; the place in the queue is given up
+     * @throws InterruptedException if the thread is interrupted, also before this call; the place in the queue is given
+     *     up
      */
     @Override
     public void lockInterruptibly() throws InterruptedException {
@@ -136,7 +143,8 @@ public final class HoldfastLock implements Lock {
      * Leaves the lock. When the thread has left it as often as it has entered it, the lock is released.
      *
      * @throws IllegalMonitorStateException if the current thread does not hold the lock
-     * @throws HoldfastException.LeaseLost if the lock was lost meanwhile. The thread has left it nevertheless, and other holders are not affected
+     * @throws HoldfastException.LeaseLost if the lock was lost meanwhile. The thread has left it nevertheless, and
+     *     other holders are not affected
      */
     @Override
     public void unlock() {
@@ -154,7 +162,8 @@ public final class HoldfastLock implements Lock {
     }
 
     /**
-     * Not supported: a thread that waits for a condition would have to release the lock, and get it back with another token.
+     * Not supported: a thread that waits for a condition would have to release the lock, and get it back with another
+     * token.
      *
      * @throws UnsupportedOperationException always
      */
@@ -175,7 +184,9 @@ public final class HoldfastLock implements Lock {
         return mine().lock.token();
     }
 
-    /** {@return how often the current thread has entered the lock without leaving it; 0 if it does not hold the lock} */
+    /**
+     * {@return how often the current thread has entered the lock without leaving it; 0 if it does not hold the lock}
+     */
     public boolean isHeldByCurrentThread() {
         return holdCount() > 0 && mine().lock.isHeld();
     }
@@ -220,8 +231,8 @@ public final class HoldfastLock implements Lock {
     }
 
     /**
-     * Returns a future that completes when the lock of the current thread is being revoked; see {@link
-     * KeepAlive#noticeFuture}.
+     * Returns a future that completes when the lock of the current thread is being revoked; see
+     * {@link KeepAlive#noticeFuture}.
      *
      * @return a new future
      * @throws IllegalMonitorStateException if the current thread does not hold the lock

@@ -7,7 +7,8 @@ import java.util.Optional;
 /**
  * A semaphore: a limited number of permits, granted in the order of the requests. Thread safe.
  *
- * <p>Other than with {@link java.util.concurrent.Semaphore}, permits belong to the client that acquired them. They are renewed until they are closed, and become free if the client dies.
+ * <p>Other than with {@link java.util.concurrent.Semaphore}, permits belong to the client that acquired them. They are
+ * renewed until they are closed, and become free if the client dies.
  */
 public final class HoldfastSemaphore {
     private final Locks locks;

@@ -74,7 +74,8 @@ public final class Inspection {
      * @param name the lock
      * @param time the time, after 1970
      * @return who held the lock, and how that ended, as far as it is recorded
-     * @throws HoldfastException if no leader answers in time, or the request is invalid; {@link HoldfastException.FeatureLevelTooLow} if the leader's version does not record wall times
+     * @throws HoldfastException if no leader answers in time, or the request is invalid;
+     *     {@link HoldfastException.FeatureLevelTooLow} if the leader's version does not record wall times
      * @throws InterruptedException if the thread is interrupted
      */
     public PastHolders heldAt(String name, Instant time) throws InterruptedException {
@@ -96,7 +97,9 @@ public final class Inspection {
      *
      * @param name the lock
      * @param ago how long ago, up to 365 days
-     * @return who held the lock, and how that ended, as far as it is recorded. Below feature level 3, the cluster records no wall times and uses lease time, which stands still while there are no leases; then {@link PastHolders.Known#time} is empty
+     * @return who held the lock, and how that ended, as far as it is recorded. Below feature level 3, the cluster
+     *     records no wall times and uses lease time, which stands still while there are no leases; then
+     *     {@link PastHolders.Known#time} is empty
      * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
      */
@@ -151,7 +154,8 @@ public final class Inspection {
     }
 
     /**
-     * Returns the locks for which the most clients wait, by the state of one node. It can be a few seconds old, and needs no leader.
+     * Returns the locks for which the most clients wait, by the state of one node. It can be a few seconds old, and
+     * needs no leader.
      *
      * @param most how many locks at most, 1 to 100
      * @return the locks without their waiting clients, the longest queue first

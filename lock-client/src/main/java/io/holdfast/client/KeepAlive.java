@@ -18,10 +18,14 @@ import org.slf4j.LoggerFactory;
  * Renews one lock or a set of locks after a third of its TTL, and retries if a renewal fails. Reports the loss at the
  * deadline of the grant, whatever the network does. Thread safe.
  *
- * <p>All locks of a client are renewed on one thread, over one stream. After {@link #close}, no renewal is sent and no thread is interrupted.
+ * <p>All locks of a client are renewed on one thread, over one stream. After {@link #close}, no renewal is sent and no
+ * thread is interrupted.
  */
 public final class KeepAlive implements AutoCloseable {
-    /** A listener that ignores everything. It is not even told about renewals, because there can be thousands per second. */
+    /**
+     * A listener that ignores everything. It is not even told about renewals, because there can be thousands per
+     * second.
+     */
     static final LeaseListener NO_LISTENER = (grant, reason) -> {};
 
     private static final Logger LOG = LoggerFactory.getLogger(KeepAlive.class);
@@ -82,7 +86,8 @@ public final class KeepAlive implements AutoCloseable {
     /**
      * Reports that the work makes progress. Needs no network, so it can be called often.
      *
-     * <p>With {@link RenewalTerms#progressWithin}, the lock is lost if this is not called for that time. Otherwise this has no effect.
+     * <p>With {@link RenewalTerms#progressWithin}, the lock is lost if this is not called for that time. Otherwise this
+     * has no effect.
      */
     public void progress() {
         progressNanos = clock.nanoTime();
@@ -91,7 +96,8 @@ public final class KeepAlive implements AutoCloseable {
     /**
      * Returns a future that completes when the lock is lost, at the deadline at the latest.
      *
-     * @return a new future, which never fails. If the lock is not lost before this is closed, the future never completes
+     * @return a new future, which never fails. If the lock is not lost before this is closed, the future never
+     *     completes
      */
     public CompletableFuture<HoldfastException.LeaseLost> lostFuture() {
         return lostFuture.copy();

@@ -10,7 +10,8 @@ package io.holdfast.client;
  * @param ownerLabel the label that its client has set; can be empty
  * @param token the leader's fencing token, which is greater than that of each earlier leader
  * @param logIndex the log index of this state
- * @param ownerDescription describes the leader for people: the label; or, if a Java program has set none, its user, host, process id and name
+ * @param ownerDescription describes the leader for people: the label; or, if a Java program has set none, its user,
+ *     host, process id and name
  */
 public record Leader(
         String name,

@@ -2,7 +2,10 @@ package io.holdfast.client;
 
 import java.time.Duration;
 
-/** Is told about renewals and the loss of a lock. Called by the client's executor ({@link ClientBuilder#executor}), one call after the other for each lock. Its exceptions are logged and have no other effect. */
+/**
+ * Is told about renewals and the loss of a lock. Called by the client's executor ({@link ClientBuilder#executor}), one
+ * call after the other for each lock. Its exceptions are logged and have no other effect.
+ */
 public interface LeaseListener {
     /**
      * Called when the lock was renewed.

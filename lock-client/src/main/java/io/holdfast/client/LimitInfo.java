@@ -10,7 +10,8 @@ import java.util.OptionalInt;
  * @param most the present value
  * @param usual the default
  * @param highest the highest permitted value
- * @param used how much is used, for a limit of namespaces or principals in the fullest one; empty if the cluster does not count it
+ * @param used how much is used, for a limit of namespaces or principals in the fullest one; empty if the cluster does
+ *     not count it
  * @param fullestNamespace that namespace
  * @param fullestPrincipal that principal
  */

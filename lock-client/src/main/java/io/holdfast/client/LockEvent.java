@@ -24,8 +24,10 @@ import java.util.Optional;
  * @param ownerBefore with HANDED_OFF: the previous holder
  * @param reason with REVOKING: why, in words
  * @param by with REVOKING: who revokes the lock
- * @param time when it happened, by the leader's wall clock; empty if it was not recorded. Use it only for display, because that clock can be wrong or set back. The order of events is that of {@code logIndex}
- * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user, host, process id and name
+ * @param time when it happened, by the leader's wall clock; empty if it was not recorded. Use it only for display,
+ *     because that clock can be wrong or set back. The order of events is that of {@code logIndex}
+ * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user,
+ *     host, process id and name
  */
 public record LockEvent(
         long logIndex,

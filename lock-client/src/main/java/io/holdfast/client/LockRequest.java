@@ -11,8 +11,10 @@ import java.util.Optional;
  * @param owner who will hold the lock
  * @param ttl how long the lease of a one-shot owner lasts without a renewal, 100 ms to 24 h; a session has its own
  * @param maxWait how long to wait in the queue; zero does not wait, {@link #FOREVER} has no limit
- * @param label describes the holder for people, up to 256 bytes; if empty, people see user, host, process id and name of this program
- * @param requestId an id with which another process can repeat the request and get the same grant; empty for a new request
+ * @param label describes the holder for people, up to 256 bytes; if empty, people see user, host, process id and name
+ *     of this program
+ * @param requestId an id with which another process can repeat the request and get the same grant; empty for a new
+ *     request
  * @param terms mode, value and lock delay
  * @param allowsDeadlock whether a session waits even if it would wait for itself; otherwise the request is refused
  */

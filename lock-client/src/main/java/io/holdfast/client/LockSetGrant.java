@@ -6,7 +6,8 @@ import java.util.List;
  * Several locks that were granted to this process with one token. Thread safe.
  *
  * @param token the fencing token of all of them
- * @param grants one for each lock, sorted by name, at least one. They have one lease: the renewal of one renews all, also with {@link HoldfastClient#keepAlive}
+ * @param grants one for each lock, sorted by name, at least one. They have one lease: the renewal of one renews all,
+ *     also with {@link HoldfastClient#keepAlive}
  */
 public record LockSetGrant(long token, List<Grant> grants) {
     /** Copies the list. */

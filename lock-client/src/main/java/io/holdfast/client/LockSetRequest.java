@@ -8,13 +8,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A request for several locks, all or none. Create it with {@link #of}, and change it with the other methods, which return copies.
+ * A request for several locks, all or none. Create it with {@link #of}, and change it with the other methods, which
+ * return copies.
  *
  * @param wants the locks, 2 to 128, each once, in any order
  * @param owner who will hold the locks
  * @param ttl how long the lease of a one-shot owner lasts without a renewal, 100 ms to 24 h; a session has its own
  * @param maxWait how long to wait in the queues; zero does not wait, {@link LockRequest#FOREVER} has no limit
- * @param label describes the holder for people, up to 256 bytes; if empty, people see user, host, process id and name of this program
+ * @param label describes the holder for people, up to 256 bytes; if empty, people see user, host, process id and name
+ *     of this program
  * @param requestId as in {@link LockRequest}
  * @param allowsDeadlock as in {@link LockRequest}
  */

@@ -11,9 +11,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Locks that are renewed while they are held, in other forms than {@link HoldfastClient#tryLock(String, Duration)}. Thread safe.
+ * Locks that are renewed while they are held, in other forms than {@link HoldfastClient#tryLock(String, Duration)}.
+ * Thread safe.
  *
- * <p>These locks report problems as exceptions: {@link HoldfastException.NotAcquired} if the lock is not available, and {@link HoldfastException.LeaseLost} when a lost lock is closed.
+ * <p>These locks report problems as exceptions: {@link HoldfastException.NotAcquired} if the lock is not available, and
+ * {@link HoldfastException.LeaseLost} when a lost lock is closed.
  */
 public final class Locks {
     /** How long to search for a leader if the caller does not wait. An election takes less. */
@@ -46,7 +48,8 @@ public final class Locks {
     /**
      * Returns a lock with other settings as a {@link java.util.concurrent.locks.Lock}.
      *
-     * @param template name, TTL, label and terms; its owner and {@code maxWait} are not used. With a shared mode, the result is a read lock
+     * @param template name, TTL, label and terms; its owner and {@code maxWait} are not used. With a shared mode, the
+     *     result is a read lock
      * @param terms until when to renew the lock; its holder is the thread that locks it
      * @param listener is told about renewals and the loss of the lock
      * @return the lock
@@ -79,7 +82,9 @@ public final class Locks {
     /**
      * Returns a lock that either many readers or one writer can hold. New readers do not overtake a waiting writer.
      *
-     * <p>A thread that holds the write lock can also take the read lock. It then keeps writing rights until it has released both. A thread that holds only the read lock cannot take the write lock, because it would wait for itself.
+     * <p>A thread that holds the write lock can also take the read lock. It then keeps writing rights until it has
+     * released both. A thread that holds only the read lock cannot take the write lock, because it would wait for
+     * itself.
      *
      * @param name the lock; its write lock is the same as {@link #lock(String)}
      * @return both locks, each a {@link HoldfastLock}
@@ -101,7 +106,8 @@ public final class Locks {
     }
 
     /**
-     * Returns several locks as one: a thread gets all or none, with one token. A thread that already holds a part of them in another way is refused, because it would wait for itself.
+     * Returns several locks as one: a thread gets all or none, with one token. A thread that already holds a part of
+     * them in another way is refused, because it would wait for itself.
      *
      * @param names the locks, 1 to 128, each once
      * @return the lock, with a TTL of 10 s
@@ -149,7 +155,8 @@ public final class Locks {
     }
 
     /**
-     * Takes a lock, and renews it until it is closed. As {@link HoldfastClient#tryLock(LockRequest)}, but throws an exception if the lock is not available, and when a lost lock is closed.
+     * Takes a lock, and renews it until it is closed. As {@link HoldfastClient#tryLock(LockRequest)}, but throws an
+     * exception if the lock is not available, and when a lost lock is closed.
      *
      * @param request the lock, how long to wait for it, and the settings; its owner must be a one-shot owner
      * @return the lock

@@ -11,7 +11,10 @@ public enum Loss {
     NOT_HELD,
     /** The cluster refuses to renew the lock. */
     REFUSED,
-    /** {@link KeepAlive#progress} was not called in time. The client has stopped the renewal, and the lock becomes free when its lease expires. */
+    /**
+     * {@link KeepAlive#progress} was not called in time. The client has stopped the renewal, and the lock becomes free
+     * when its lease expires.
+     */
     NO_PROGRESS,
     /** The lock was held for longer than {@link RenewalTerms#maxHold}. The client has stopped the renewal. */
     MAX_HOLD,

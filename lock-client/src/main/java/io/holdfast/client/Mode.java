@@ -15,7 +15,8 @@ public sealed interface Mode {
     record Shared() implements Mode {}
 
     /**
-     * Permits of a semaphore. Each request contains the capacity, and is refused if the present holders and waiting clients use another one.
+     * Permits of a semaphore. Each request contains the capacity, and is refused if the present holders and waiting
+     * clients use another one.
      *
      * @param permits how many permits, 1 to {@code capacity}
      * @param capacity the total number of permits, 1 to 1,000,000

@@ -11,8 +11,10 @@ public sealed interface PastHolders {
      * The holders are known.
      *
      * @param holds the holders, sorted by token; empty if the lock was free
-     * @param isAmbiguous whether the clocks of the leaders showed this time more than once, with different holders; then {@code holds} contains all of them
-     * @param time the requested time, by the leader's clock; empty if the request has a log index, or the cluster does not record wall times yet
+     * @param isAmbiguous whether the clocks of the leaders showed this time more than once, with different holders;
+     *     then {@code holds} contains all of them
+     * @param time the requested time, by the leader's clock; empty if the request has a log index, or the cluster does
+     *     not record wall times yet
      */
     record Known(List<PastHold> holds, boolean isAmbiguous, Optional<Instant> time) implements PastHolders {
         /** Copies the list. */
@@ -59,7 +61,8 @@ public sealed interface PastHolders {
      * @param token the token of the hold; divided by 65,536 it is the log index of the entry that granted it
      * @param ending how it ended; empty while it is held
      * @param acquiredAt when it was granted, by the leader's clock; empty if unknown
-     * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user, host, process id and name
+     * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user,
+     *     host, process id and name
      */
     record PastHold(
             String owner,

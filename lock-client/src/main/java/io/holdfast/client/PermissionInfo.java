@@ -15,7 +15,8 @@ public record PermissionInfo(String permission, String prefix) {
     /**
      * Reads a permission as the command line has it.
      *
-     * @param text for example {@code acquire=orders/}; {@code admin}, {@code admin=} and {@code admin=*} are for all locks
+     * @param text for example {@code acquire=orders/}; {@code admin}, {@code admin=} and {@code admin=*} are for all
+     *     locks
      * @return the permission
      * @throws HoldfastException.InvalidArgument if it is not valid
      */

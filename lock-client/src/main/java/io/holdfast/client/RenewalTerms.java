@@ -4,10 +4,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Until when the client renews a lock. Start with {@link #PLAIN}, and change it with the other methods, which return copies.
+ * Until when the client renews a lock. Start with {@link #PLAIN}, and change it with the other methods, which return
+ * copies.
  *
  * @param maxHold the longest time for which the lock is renewed; then it is lost. Empty for no limit
- * @param progressWithin the longest time between two calls of {@link KeepAlive#progress}; then the lock is lost, so that a worker that hangs does not keep it. Empty for no limit
+ * @param progressWithin the longest time between two calls of {@link KeepAlive#progress}; then the lock is lost, so
+ *     that a worker that hangs does not keep it. Empty for no limit
  * @param holder the thread that uses the lock: renewal stops when the thread has ended. Empty if any thread may use it
  * @param interruptsHolder whether {@code holder} is interrupted when the lock is lost
  */
@@ -53,7 +55,10 @@ public record RenewalTerms(
         return new RenewalTerms(maxHold, progressWithin, Optional.of(thread), interruptsHolder);
     }
 
-    /** {@return a copy that interrupts the holder when the lock is lost, but not after the lock was closed. The holder is the thread that takes the lock, unless {@link #withHolder} names another one} */
+    /**
+     * {@return a copy that interrupts the holder when the lock is lost, but not after the lock was closed. The holder
+     * is the thread that takes the lock, unless {@link #withHolder} names another one}
+     */
     public RenewalTerms interruptingHolder() {
         return new RenewalTerms(maxHold, progressWithin, holder, true);
     }

@@ -10,6 +10,7 @@ import java.util.Optional;
  * @param value the answer
  * @param node the id of the node
  * @param appliedIndex the log index of this state
- * @param age how old the answer can be; empty if the node does not know. This is not a guarantee: if a node can reach only a former leader, it takes that one for the present leader
+ * @param age how old the answer can be; empty if the node does not know. This is not a guarantee: if a node can reach
+ *     only a former leader, it takes that one for the present leader
  */
 public record Seen<T>(T value, String node, long appliedIndex, Optional<Duration> age) {}

@@ -17,7 +17,6 @@ import org.slf4j.LoggerFactory;
  * <p>Each renewal also checks the locks that this client has acquired with the session. <b>If one of them is lost, for
  * example because it was revoked, the session is lost with all its locks</b>, and the renewal stops. A lock that this
  * client releases, converts or hands off does not affect the session.
- *
  */
 public final class SessionKeepAlive implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SessionKeepAlive.class);
@@ -49,7 +48,7 @@ public final class SessionKeepAlive implements AutoCloseable {
      * Tells whether this process may still rely on the session and its locks. Needs no network.
      *
      * @return false after the deadline, after a loss, from the moment at which this client closes the session, and if
-     * this machine seems to have been suspended since the last renewal
+     *     this machine seems to have been suspended since the last renewal
      */
     public boolean isAlive() {
         return keeper.isValid();

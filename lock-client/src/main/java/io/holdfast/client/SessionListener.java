@@ -2,7 +2,10 @@ package io.holdfast.client;
 
 import java.time.Duration;
 
-/** Is told about the loss of a session. Called by the client's executor ({@link ClientBuilder#executor}), one call after the other for each session. Its exceptions are logged and have no other effect. */
+/**
+ * Is told about the loss of a session. Called by the client's executor ({@link ClientBuilder#executor}), one call after
+ * the other for each session. Its exceptions are logged and have no other effect.
+ */
 public interface SessionListener {
     /**
      * Called when a renewal has failed, and the client tries again.

@@ -30,7 +30,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Opens, shows and closes sessions. A session is one lease for all its locks and places in queues. Thread safe; calls block.
+ * Opens, shows and closes sessions. A session is one lease for all its locks and places in queues. Thread safe; calls
+ * block.
  */
 public final class Sessions {
     private final Router router;
@@ -49,7 +50,8 @@ public final class Sessions {
      * Opens a session with a random id.
      *
      * @param ttl how long its lease lasts without a renewal, 100 ms to 24 h
-     * @param label describes the session for people; if empty, people see user, host, process id and name of this program
+     * @param label describes the session for people; if empty, people see user, host, process id and name of this
+     *     program
      * @return the session
      * @throws HoldfastException if no leader answers in time, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
@@ -62,7 +64,8 @@ public final class Sessions {
      * Opens a session with a random id and more details.
      *
      * @param ttl how long its lease lasts without a renewal, 100 ms to 24 h
-     * @param label describes the session for people; if empty, people see user, host, process id and name of this program
+     * @param label describes the session for people; if empty, people see user, host, process id and name of this
+     *     program
      * @param metadata more information for administrators, up to 1,024 bytes
      * @param namespace the namespace whose limit of sessions counts; empty for none
      * @return the session

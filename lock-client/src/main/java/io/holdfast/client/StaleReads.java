@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads the state of one node without the leader, so these calls work even if there is none. The answers tell how old they can be. Thread safe. */
+/**
+ * Reads the state of one node without the leader, so these calls work even if there is none. The answers tell how old
+ * they can be. Thread safe.
+ */
 public final class StaleReads {
     private static final Duration LIMIT_PER_NODE = Duration.ofSeconds(1);
 
@@ -60,7 +63,8 @@ public final class StaleReads {
      * Lists the locks that are not free.
      *
      * @param prefix the start of their names; empty for all locks
-     * @return the locks, sorted by name. They are read in several steps: the log index is that of the last one, the age is the greatest
+     * @return the locks, sorted by name. They are read in several steps: the log index is that of the last one, the age
+     *     is the greatest
      * @throws HoldfastException if no node answers, or the request is invalid
      * @throws InterruptedException if the thread is interrupted
      */

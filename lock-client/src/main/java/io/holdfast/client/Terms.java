@@ -7,7 +7,8 @@ import java.time.Duration;
  *
  * @param mode exclusive, shared, or permits of a semaphore
  * @param value what the holder publishes, up to 4,096 bytes of UTF-8; in an election, the address of the leader
- * @param lockDelay how long the lock is not granted to others after this hold has expired, 0 to 1 h; for resources that cannot check tokens. There is no delay after a release
+ * @param lockDelay how long the lock is not granted to others after this hold has expired, 0 to 1 h; for resources that
+ *     cannot check tokens. There is no delay after a release
  */
 public record Terms(Mode mode, String value, Duration lockDelay) {
     /** An exclusive lock without a value and a lock delay. */

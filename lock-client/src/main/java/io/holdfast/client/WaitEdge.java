@@ -11,8 +11,10 @@ package io.holdfast.client;
  * @param blockerIsSession whether {@code blocker} is a session
  * @param blockerLabel the label that its client has set; can be empty
  * @param isHolder whether {@code blocker} holds the lock; otherwise it is ahead in the queue
- * @param waiterDescription describes the waiting client for people: the label; or, if a Java program has set none, its user, host, process id and name
- * @param blockerDescription describes the blocker for people: the label; or, if a Java program has set none, its user, host, process id and name
+ * @param waiterDescription describes the waiting client for people: the label; or, if a Java program has set none, its
+ *     user, host, process id and name
+ * @param blockerDescription describes the blocker for people: the label; or, if a Java program has set none, its user,
+ *     host, process id and name
  */
 public record WaitEdge(
         String waiter,

@@ -14,7 +14,8 @@ import java.util.Optional;
  * @param waitRemaining how long it will continue to wait, in lease time; empty if it has no time limit
  * @param leaseRemaining the time until its lease expires, in lease time; each request renews it
  * @param terms mode, value and lock delay that it wants
- * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user, host, process id and name
+ * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user,
+ *     host, process id and name
  */
 public record Waiter(
         String owner,

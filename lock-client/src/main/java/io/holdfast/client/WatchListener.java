@@ -1,6 +1,9 @@
 package io.holdfast.client;
 
-/** Receives the events of a watch. The watch calls it in a thread of its own, one call after the other, so a slow listener delays only its own watch. */
+/**
+ * Receives the events of a watch. The watch calls it in a thread of its own, one call after the other, so a slow
+ * listener delays only its own watch.
+ */
 public interface WatchListener {
     /**
      * Called for each event.
@@ -30,7 +33,8 @@ public interface WatchListener {
     /**
      * Called when the watch has ended by itself.
      *
-     * @param failure the reason: {@link HoldfastException.TooOld} if events are no longer available, {@link HoldfastException.Unavailable} if no node answered at the start
+     * @param failure the reason: {@link HoldfastException.TooOld} if events are no longer available,
+     *     {@link HoldfastException.Unavailable} if no node answered at the start
      */
     void ended(HoldfastException failure);
 }

@@ -4,7 +4,10 @@ import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.spi.ClientClock;
 import java.util.function.Consumer;
 
-/** Reports events of locks and sessions when they happen. If a node fails, the watch continues at another node, without gaps and duplicates. Thread safe. */
+/**
+ * Reports events of locks and sessions when they happen. If a node fails, the watch continues at another node, without
+ * gaps and duplicates. Thread safe.
+ */
 public final class Watches {
     private final Router router;
     private final ClientClock clock;

@@ -12,14 +12,19 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 
 /**
- * An object in a store like S3 that refuses writes with stale tokens. The newest token is in the object's metadata. A write reads it, then replaces the object on the condition that its ETag has not changed. Needs a store with conditional writes ({@code If-Match}, {@code If-None-Match}). Thread safe if the store is.
+ * An object in a store like S3 that refuses writes with stale tokens. The newest token is in the object's metadata. A
+ * write reads it, then replaces the object on the condition that its ETag has not changed. Needs a store with
+ * conditional writes ({@code If-Match}, {@code If-None-Match}). Thread safe if the store is.
  *
  * <pre>{@code
  * FencedObject video = FencedObject.of(store, "renders/17.mp4");
  * video.write(lock.token(), bytes).orElseThrow();
  * }</pre>
  *
- * <p><b>Each version needs an ETag of its own.</b> Many stores compute the ETag from the content, Amazon S3 too unless the object is encrypted with SSE-KMS or SSE-C. If a content comes back there, its ETag comes back, and the store would accept a late write that waited since then. So {@link #write} fails if the content is that of a version of an earlier grant. Write the token into the content to make it unique.
+ * <p><b>Each version needs an ETag of its own.</b> Many stores compute the ETag from the content, Amazon S3 too unless
+ * the object is encrypted with SSE-KMS or SSE-C. If a content comes back there, its ETag comes back, and the store
+ * would accept a late write that waited since then. So {@link #write} fails if the content is that of a version of an
+ * earlier grant. Write the token into the content to make it unique.
  *
  * <p>A deleted object loses its token. Replace it by an empty object instead.
  */
@@ -82,11 +87,13 @@ public final class FencedObject {
          * Writes an object, with the token in its metadata, if the object has not changed.
          *
          * @param key its name
-         * @param before the version to replace, for {@code If-Match}; empty if there was no object, for {@code If-None-Match: *}
+         * @param before the version to replace, for {@code If-Match}; empty if there was no object, for
+         *     {@code If-None-Match: *}
          * @param token for the metadata
          * @param content the whole object
          * @return false if the object has changed (status 409 or 412)
-         * @throws IOException if the store does not answer, or answers with an error; the object may have been written then
+         * @throws IOException if the store does not answer, or answers with an error; the object may have been written
+         *     then
          */
         boolean replace(String key, Optional<Version> before, long token, byte[] content) throws IOException;
     }
@@ -122,7 +129,9 @@ public final class FencedObject {
      * @param content the whole object
      * @return accepted or stale
      * @throws IllegalArgumentException if the token is below 1
-     * @throws IOException if the store fails, has only weak ETags, or would give the content the ETag of an earlier version. If the store did not answer, the object may have been written; then write again: a content that is there already is accepted under {@link WritesPerGrant#MANY}, and stale under {@link WritesPerGrant#ONE}
+     * @throws IOException if the store fails, has only weak ETags, or would give the content the ETag of an earlier
+     *     version. If the store did not answer, the object may have been written; then write again: a content that is
+     *     there already is accepted under {@link WritesPerGrant#MANY}, and stale under {@link WritesPerGrant#ONE}
      */
     @CheckReturnValue
     public WriteResult write(long token, byte[] content) throws IOException {

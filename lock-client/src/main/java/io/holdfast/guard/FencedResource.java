@@ -8,7 +8,8 @@ import java.util.function.UnaryOperator;
 /**
  * A value in the memory of one process that refuses writes with stale tokens. Thread safe.
  *
- * <p>Protects the value from late threads of this process, and from late requests to it. The newest token is kept in memory, like the value.
+ * <p>Protects the value from late threads of this process, and from late requests to it. The newest token is kept in
+ * memory, like the value.
  *
  * @param <T> type of the value; should be immutable, because readers get the object itself
  */
@@ -46,7 +47,8 @@ public final class FencedResource<T> {
      * Writes, unless the token is stale.
      *
      * @param token of the grant under which to write
-     * @param change computes the new value from the present one; not called if the token is stale. If it throws an exception, nothing has changed
+     * @param change computes the new value from the present one; not called if the token is stale. If it throws an
+     *     exception, nothing has changed
      * @return accepted or stale
      * @throws IllegalArgumentException if the token is below 1
      */
@@ -77,7 +79,8 @@ public final class FencedResource<T> {
     }
 
     /**
-     * Reads with a token. From then on, earlier holders are refused, so the value stays the same until this holder or a later one writes.
+     * Reads with a token. From then on, earlier holders are refused, so the value stays the same until this holder or a
+     * later one writes.
      *
      * @param token of the grant under which to read
      * @return the present value

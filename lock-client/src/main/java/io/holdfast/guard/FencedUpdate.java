@@ -9,7 +9,9 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@code UPDATE} of one row that is refused if its token is stale. A column of the row has the newest token. Plain SQL: for any JDBC database in which a single {@code UPDATE} is atomic, at any isolation level. Immutable and thread safe.
+ * An {@code UPDATE} of one row that is refused if its token is stale. A column of the row has the newest token. Plain
+ * SQL: for any JDBC database in which a single {@code UPDATE} is atomic, at any isolation level. Immutable and thread
+ * safe.
  *
  * <pre>{@code
  * static final FencedUpdate RESERVE = FencedUpdate.of("ticket_reservations")
@@ -19,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * RESERVE.execute(connection, grant.token(), userId, ticketId).orElseThrow();
  * }</pre>
  *
- * runs {@code UPDATE ticket_reservations SET user_id = ?, status = 'SOLD', last_fencing_token = ? WHERE (ticket_id = ?) AND (last_fencing_token IS NULL OR last_fencing_token <= ?)}.
+ * runs {@code UPDATE ticket_reservations SET user_id = ?, status = 'SOLD', last_fencing_token = ? WHERE (ticket_id = ?)
+ * AND (last_fencing_token IS NULL OR last_fencing_token <= ?)}.
  *
  * <p>Table, column and conditions go into the statement as they are: they are code, never input.
  */
@@ -74,7 +77,8 @@ public final class FencedUpdate {
     /**
      * Sets the column that contains the newest token.
      *
-     * @param name a column of 64-bit integers; {@code last_fencing_token} unless set. Null means that there was no token yet
+     * @param name a column of 64-bit integers; {@code last_fencing_token} unless set. Null means that there was no
+     *     token yet
      * @return an update with this column
      */
     public FencedUpdate tokenIn(String name) {
@@ -99,7 +103,8 @@ public final class FencedUpdate {
      * @param parameters of the assignments, then of the condition
      * @return accepted; stale if the row has seen a newer token; missing if there is no such row
      * @throws IllegalArgumentException if the token is below 1, or parameters are missing or too many
-     * @throws IllegalStateException if several rows were written, because the condition selects more than one; roll back
+     * @throws IllegalStateException if several rows were written, because the condition selects more than one; roll
+     *     back
      * @throws SQLException as the database says
      */
     @CheckReturnValue
@@ -126,9 +131,12 @@ public final class FencedUpdate {
     }
 
     /**
-     * Stores the token in the row before the row is read. From then on, the row refuses earlier holders, so its values stay the same until this holder or a later one writes. Without a claim, an earlier holder can still write between the read and the write of a later one.
+     * Stores the token in the row before the row is read. From then on, the row refuses earlier holders, so its values
+     * stay the same until this holder or a later one writes. Without a claim, an earlier holder can still write between
+     * the read and the write of a later one.
      *
-     * <p>The write that follows needs {@link WritesPerGrant#MANY}, the default. A claim is not necessary if {@link #where} repeats all values that were read, as in {@code ticket_id = ? AND status = 'AVAILABLE'}.
+     * <p>The write that follows needs {@link WritesPerGrant#MANY}, the default. A claim is not necessary if
+     * {@link #where} repeats all values that were read, as in {@code ticket_id = ? AND status = 'AVAILABLE'}.
      *
      * @param connection to the database; the claim must be committed, or be part of the same transaction
      * @param token of the grant

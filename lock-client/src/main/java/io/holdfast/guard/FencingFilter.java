@@ -15,13 +15,21 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A filter for an HTTP service (of the JDK's {@link com.sun.net.httpserver.HttpServer}) that refuses writes with stale tokens. Thread safe.
+ * A filter for an HTTP service (of the JDK's {@link com.sun.net.httpserver.HttpServer}) that refuses writes with stale
+ * tokens. Thread safe.
  *
- * <p>A request that changes something has its token in the header {@value #HEADER}. The filter answers 428 if the header is missing, 400 if its value is not a token, and 412 if the token is stale, with the newest token in {@value #NEWEST_HEADER}. Requests that only read (GET, HEAD, OPTIONS, TRACE) need no token. A read with a token is refused if the token is stale, and afterwards the filter refuses older tokens: so the values that a holder has read stay the same until it writes.
+ * <p>A request that changes something has its token in the header {@value #HEADER}. The filter answers 428 if the
+ * header is missing, 400 if its value is not a token, and 412 if the token is stale, with the newest token in
+ * {@value #NEWEST_HEADER}. Requests that only read (GET, HEAD, OPTIONS, TRACE) need no token. A read with a token is
+ * refused if the token is stale, and afterwards the filter refuses older tokens: so the values that a holder has read
+ * stay the same until it writes.
  *
- * <p>The filter remembers a token before it calls the service, because a request that fails half-way may have had an effect. Requests to one resource pass one at a time. The handler must therefore do its work before it returns, not in another thread.
+ * <p>The filter remembers a token before it calls the service, because a request that fails half-way may have had an
+ * effect. Requests to one resource pass one at a time. The handler must therefore do its work before it returns, not in
+ * another thread.
  *
- * <p>The filter keeps tokens in memory. A service with a database, or with several processes, should pass the token on into its transaction: see {@link #token}, {@link FencedUpdate} and {@link PostgresFence}.
+ * <p>The filter keeps tokens in memory. A service with a database, or with several processes, should pass the token on
+ * into its transaction: see {@link #token}, {@link FencedUpdate} and {@link PostgresFence}.
  */
 public final class FencingFilter extends Filter {
     /** The header with the token of a request. */
@@ -46,7 +54,8 @@ public final class FencingFilter extends Filter {
             Stream.generate(ReentrantLock::new).limit(STRIPES).toList();
 
     /**
-     * A filter for which each path is a resource, to which a token may write many times. Ways to write the same path are one resource: {@code /orders/42}, {@code /orders//42/} and {@code /orders/./42}.
+     * A filter for which each path is a resource, to which a token may write many times. Ways to write the same path
+     * are one resource: {@code /orders/42}, {@code /orders//42/} and {@code /orders/./42}.
      */
     public FencingFilter() {
         this(exchange -> path(exchange.getRequestURI()), WritesPerGrant.MANY);

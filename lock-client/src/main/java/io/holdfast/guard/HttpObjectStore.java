@@ -23,11 +23,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * An object store that speaks the HTTP of S3: {@code HEAD}, conditional {@code PUT}, and the token in the header {@value #TOKEN}. Thread safe.
+ * An object store that speaks the HTTP of S3: {@code HEAD}, conditional {@code PUT}, and the token in the header
+ * {@value #TOKEN}. Thread safe.
  *
- * <p>A key is the object's name as it is, not a URL: do not encode it. A key may have any characters, but none of its parts between slashes may be {@code .} or {@code ..}, which servers and proxies resolve to other objects.
+ * <p>A key is the object's name as it is, not a URL: do not encode it. A key may have any characters, but none of its
+ * parts between slashes may be {@code .} or {@code ..}, which servers and proxies resolve to other objects.
  *
- * <p>Does not sign requests. If the store needs signatures, add them to each request, or implement {@link FencedObject.ObjectStore} with its SDK.
+ * <p>Does not sign requests. If the store needs signatures, add them to each request, or implement
+ * {@link FencedObject.ObjectStore} with its SDK.
  */
 public final class HttpObjectStore implements FencedObject.ObjectStore {
     /** The metadata of an object that has its newest token. */

@@ -8,7 +8,8 @@ import java.util.concurrent.locks.ReentrantLock;
 /**
  * Remembers the newest token of each resource, up to a maximum number of resources. Thread safe.
  *
- * <p>Each token of a cluster is greater than all earlier ones, whatever their locks are. So one minimum is enough for all forgotten resources: it can refuse a valid token, but never accepts a stale one.
+ * <p>Each token of a cluster is greater than all earlier ones, whatever their locks are. So one minimum is enough for
+ * all forgotten resources: it can refuse a valid token, but never accepts a stale one.
  */
 final class NewestTokens {
     private static final float LOAD = 0.75f;

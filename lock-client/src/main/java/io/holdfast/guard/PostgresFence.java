@@ -15,9 +15,14 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
- * Guards PostgreSQL tables that cannot have a column for the token. A transaction first presents its token for a resource. Triggers then permit it to write only to rows of that resource.
+ * Guards PostgreSQL tables that cannot have a column for the token. A transaction first presents its token for a
+ * resource. Triggers then permit it to write only to rows of that resource.
  *
- * <p>The schema {@code holdfast} has a table with the newest token of each resource, a function that compares and stores it, and the functions of the triggers. {@code holdfast guard postgres --install} or {@link #install} creates them. Presenting locks the resource's row until the transaction ends. So a later holder waits until the transaction of an earlier one has ended, and an earlier holder that comes too late is refused. The writes to one resource are committed in the order of their tokens, also with READ COMMITTED.
+ * <p>The schema {@code holdfast} has a table with the newest token of each resource, a function that compares and
+ * stores it, and the functions of the triggers. {@code holdfast guard postgres --install} or {@link #install} creates
+ * them. Presenting locks the resource's row until the transaction ends. So a later holder waits until the transaction
+ * of an earlier one has ended, and an earlier holder that comes too late is refused. The writes to one resource are
+ * committed in the order of their tokens, also with READ COMMITTED.
  *
  * <pre>{@code
  * connection.setAutoCommit(false);
@@ -26,7 +31,8 @@ import java.util.OptionalLong;
  * connection.commit();
  * }</pre>
  *
- * <p>This stops late writes, not attacks: a client that can write to the tables can also drop the triggers, or present any token.
+ * <p>This stops late writes, not attacks: a client that can write to the tables can also drop the triggers, or present
+ * any token.
  */
 public final class PostgresFence {
     private PostgresFence() {}
@@ -36,7 +42,8 @@ public final class PostgresFence {
      *
      * @param table its name, in lower case and with a schema if it is not on the search path: {@code shop.reservations}
      * @param key the column that identifies the resource of a row
-     * @param prefix the start of the resource's name, before the key: {@code tickets/} makes {@code tickets/7} of the key 7
+     * @param prefix the start of the resource's name, before the key: {@code tickets/} makes {@code tickets/7} of the
+     *     key 7
      */
     public record GuardedTable(String table, String key, String prefix) {
         /** Refuses names that need quotes, and a prefix with control characters. */
@@ -73,7 +80,9 @@ public final class PostgresFence {
     }
 
     /**
-     * Creates the SQL that installs the triggers of a table, its partitions and child tables. Run {@link #ddl()} first. Run it again after you have added a partition or a child table: before that, {@code TRUNCATE} of a new partition is not refused, nor is any write to a new child table.
+     * Creates the SQL that installs the triggers of a table, its partitions and child tables. Run {@link #ddl()} first.
+     * Run it again after you have added a partition or a child table: before that, {@code TRUNCATE} of a new partition
+     * is not refused, nor is any write to a new child table.
      *
      * @param it the table
      * @return SQL, several statements
@@ -93,7 +102,8 @@ public final class PostgresFence {
     }
 
     /**
-     * Creates the SQL that removes the triggers of a table, its partitions and child tables. The newest tokens stay stored.
+     * Creates the SQL that removes the triggers of a table, its partitions and child tables. The newest tokens stay
+     * stored.
      *
      * @param it the table
      * @return SQL, several statements
@@ -174,15 +184,19 @@ public final class PostgresFence {
     }
 
     /**
-     * Presents a token for a resource, for the rest of the transaction. Waits for other transactions that have presented a token for it, so present the token before you read values on which the write depends. For several resources, use the same order everywhere to prevent deadlocks.
+     * Presents a token for a resource, for the rest of the transaction. Waits for other transactions that have
+     * presented a token for it, so present the token before you read values on which the write depends. For several
+     * resources, use the same order everywhere to prevent deadlocks.
      *
      * @param connection in a transaction: not in auto-commit mode
      * @param resource what will be written to, for example the name of the lock
      * @param token of the grant under which to write
      * @param writes whether a token may be presented by one transaction, or by many
-     * @return accepted or stale. If it is stale, roll the transaction back: the triggers refuse its writes, and it can still lock the resource
+     * @return accepted or stale. If it is stale, roll the transaction back: the triggers refuse its writes, and it can
+     *     still lock the resource
      * @throws IllegalArgumentException if the token is below 1
-     * @throws IllegalStateException if the connection is in auto-commit mode, in which the token would be valid for this call only
+     * @throws IllegalStateException if the connection is in auto-commit mode, in which the token would be valid for
+     *     this call only
      * @throws SQLException as the database says; above READ COMMITTED that includes 40001; then retry the transaction
      */
     @CheckReturnValue

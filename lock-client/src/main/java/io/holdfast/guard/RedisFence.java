@@ -10,7 +10,8 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 /**
- * A write to Redis that is refused if its token is stale. One Lua script compares the token and writes, and Redis runs no other command meanwhile. Immutable and thread safe.
+ * A write to Redis that is refused if its token is stale. One Lua script compares the token and writes, and Redis runs
+ * no other command meanwhile. Immutable and thread safe.
  *
  * <pre>{@code
  * RedisFence.SET.execute(jedis::eval, "stock/7", lock.token(), "0").orElseThrow();
@@ -19,9 +20,12 @@ import java.util.stream.IntStream;
  * SELL.execute(jedis::eval, "stock/7", lock.token()).orElseThrow();
  * }</pre>
  *
- * <p>The newest token of the key {@code stock/7} is the value of {@code fencing:{stock/7}}, and that of {@code {user7}.stock} the value of {@code fencing:key:{user7}.stock}: in the same slot of a Redis Cluster. The token is stored before the write, so a write that fails half-way has been under its token.
+ * <p>The newest token of the key {@code stock/7} is the value of {@code fencing:{stock/7}}, and that of
+ * {@code {user7}.stock} the value of {@code fencing:key:{user7}.stock}: in the same slot of a Redis Cluster. The token
+ * is stored before the write, so a write that fails half-way has been under its token.
  *
- * <p>The guard is as safe as that Redis. One that loses its last writes when its primary fails, or evicts keys when its memory is full, may lose a token and then accept an older one.
+ * <p>The guard is as safe as that Redis. One that loses its last writes when its primary fails, or evicts keys when its
+ * memory is full, may lose a token and then accept an older one.
  */
 public final class RedisFence {
     /** Sets the key to the one argument. */
@@ -122,7 +126,10 @@ public final class RedisFence {
                 : new WriteResult.Stale(key, token, OptionalLong.of(Long.parseLong(text)));
     }
 
-    /** The key of the token, in the same slot of a Redis Cluster as the written key. The slot depends on the text in the first braces, or on the whole key if they are missing or empty. */
+    /**
+     * The key of the token, in the same slot of a Redis Cluster as the written key. The slot depends on the text in the
+     * first braces, or on the whole key if they are missing or empty.
+     */
     private static String tokenKey(String key) {
         int open = key.indexOf('{');
         if (open >= 0 && key.indexOf('}', open) > open + 1) {

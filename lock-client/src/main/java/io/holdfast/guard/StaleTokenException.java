@@ -2,7 +2,10 @@ package io.holdfast.guard;
 
 import java.util.OptionalLong;
 
-/** A write was refused because its token is stale. The lock has a newer holder, or the token has written already, or it is from another cluster than the tokens that the resource has seen. Do not repeat the write. */
+/**
+ * A write was refused because its token is stale. The lock has a newer holder, or the token has written already, or it
+ * is from another cluster than the tokens that the resource has seen. Do not repeat the write.
+ */
 public final class StaleTokenException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

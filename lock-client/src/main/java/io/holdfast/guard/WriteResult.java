@@ -4,17 +4,22 @@ import com.google.errorprone.annotations.CheckReturnValue;
 import java.net.http.HttpResponse;
 import java.util.OptionalLong;
 
-/** The result of a guarded write. Check it, or call {@link #orElseThrow}: a refused write does not throw an exception by itself. */
+/**
+ * The result of a guarded write. Check it, or call {@link #orElseThrow}: a refused write does not throw an exception by
+ * itself.
+ */
 public sealed interface WriteResult {
     /** The write was done: its token is the newest that the resource has seen. */
     record Accepted() implements WriteResult {}
 
     /**
-     * The write was refused, and nothing has changed. The resource has seen a newer token, or, with {@link WritesPerGrant#ONE}, this one.
+     * The write was refused, and nothing has changed. The resource has seen a newer token, or, with
+     * {@link WritesPerGrant#ONE}, this one.
      *
      * @param resource what was to be written
      * @param token the token of the write
-     * @param newest the newest token that the resource has seen; empty if the transaction's isolation does not let it be seen
+     * @param newest the newest token that the resource has seen; empty if the transaction's isolation does not let it
+     *     be seen
      */
     record Stale(String resource, long token, OptionalLong newest) implements WriteResult {}
 
@@ -30,7 +35,8 @@ public sealed interface WriteResult {
      *
      * @param response the answer of the service
      * @return stale if the filter refused the token; otherwise accepted, whatever the status is
-     * @throws IllegalStateException if the filter has received no token (status 428), for example because a proxy removed the header; nothing was written
+     * @throws IllegalStateException if the filter has received no token (status 428), for example because a proxy
+     *     removed the header; nothing was written
      */
     @CheckReturnValue
     static WriteResult of(HttpResponse<?> response) {

@@ -40,7 +40,10 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Nodes for administrators, in this process; n1 is the leader. Each record of a request starts with the node that received it. */
+/**
+ * Nodes for administrators, in this process; n1 is the leader. Each record of a request starts with the node that
+ * received it.
+ */
 public final class FakeMembers implements Endpoints {
     /** An endpoint without a node. */
     public static final String DEAD = "dead:1";

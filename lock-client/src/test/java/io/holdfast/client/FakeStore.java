@@ -19,7 +19,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Lets a {@link FakeCluster} grant locks, with fair queues and with shared and exclusive holds. Leases expire only if the test says so. This is a small part of the real rules.
+ * Lets a {@link FakeCluster} grant locks, with fair queues and with shared and exclusive holds. Leases expire only if
+ * the test says so. This is a small part of the real rules.
  */
 public final class FakeStore {
     private final FakeCluster cluster;

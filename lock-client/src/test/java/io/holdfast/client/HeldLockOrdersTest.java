@@ -13,7 +13,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Runs all possible orders of events for one hold. Events of other threads can only come between these steps, because each step is one task of the watchdog or holds its monitor. */
+/**
+ * Runs all possible orders of events for one hold. Events of other threads can only come between these steps, because
+ * each step is one task of the watchdog or holds its monitor.
+ */
 class HeldLockOrdersTest {
     /** The events, each of which happens once. */
     private enum Step {

@@ -22,7 +22,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
-/** A bucket on loopback with the rules of S3: the ETag is the MD5 of the content, writes may have conditions, metadata comes back. Its monitor guards the objects. */
+/**
+ * A bucket on loopback with the rules of S3: the ETag is the MD5 of the content, writes may have conditions, metadata
+ * comes back. Its monitor guards the objects.
+ */
 final class TestBucket implements AutoCloseable {
     static final String PATH = "/bucket/";
 

@@ -11,7 +11,10 @@ import java.util.Objects;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** A real PostgreSQL, started once for all test classes; each has a database of its own. If the tests run as root, it runs in a user namespace, because PostgreSQL refuses to run as root. */
+/**
+ * A real PostgreSQL, started once for all test classes; each has a database of its own. If the tests run as root, it
+ * runs in a user namespace, because PostgreSQL refuses to run as root.
+ */
 public final class TestPostgres implements BeforeAllCallback {
     private String url = "";
 

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Executes the acquire of one lock: grants the lock, puts the owner into the queue, or refuses. {@link MultiLocks} does the same for several locks. */
+/**
+ * Executes the acquire of one lock: grants the lock, puts the owner into the queue, or refuses. {@link MultiLocks} does
+ * the same for several locks.
+ */
 final class Acquires {
     private final State state;
     private final GrantOperations grants;

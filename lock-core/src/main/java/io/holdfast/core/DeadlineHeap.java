@@ -7,7 +7,8 @@ import java.util.Optional;
 /**
  * All deadlines of the store in a binary heap, with the earliest first.
  *
- * <p>Each member stores its index in the heap, so adding, moving and removing cost O(log n). Members with equal deadlines are ordered by sequence, so the order is the same on every node.
+ * <p>Each member stores its index in the heap, so adding, moving and removing cost O(log n). Members with equal
+ * deadlines are ordered by sequence, so the order is the same on every node.
  */
 final class DeadlineHeap {
     private final List<Expirable> members = new ArrayList<>();

@@ -19,10 +19,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds out, before a session starts to wait, whether this would cause a deadlock.
  *
- * <p>Assumes that a session releases nothing while it waits. Holds of one-shot owners never cause a deadlock here, because several processes may use one owner name. A waiting one-shot owner holds nothing, but it may stand between others in a queue.
+ * <p>Assumes that a session releases nothing while it waits. Holds of one-shot owners never cause a deadlock here,
+ * because several processes may use one owner name. A waiting one-shot owner holds nothing, but it may stand between
+ * others in a queue.
  */
 final class DeadlockDetector {
-    /** One search looks at no more than this many holds and waiters, so that no command is too expensive. If that is not enough, the session may wait. */
+    /**
+     * One search looks at no more than this many holds and waiters, so that no command is too expensive. If that is not
+     * enough, the session may wait.
+     */
     static final int MAX_STEPS = 1_000;
 
     /** The longest cycle that is reported in full. */
@@ -87,9 +92,13 @@ final class DeadlockDetector {
     /**
      * One search. There is a deadlock if the new waiter can get its locks only if the session releases something.
      *
-     * <p>First collects all waiters on which the new waiter may depend: those of the owners that hold a lock in question, and those that are ahead in a queue and also wait for another lock. If the session is not among their owners, there is no deadlock. This is the usual case.
+     * <p>First collects all waiters on which the new waiter may depend: those of the owners that hold a lock in
+     * question, and those that are ahead in a queue and also wait for another lock. If the session is not among their
+     * owners, there is no deadlock. This is the usual case.
      *
-     * <p>Otherwise simulates twice which of these waiters can get their locks: with the session releasing all its locks, and with the session releasing none. A deadlock that exists without this session has the same result in both simulations, so it does not count.
+     * <p>Otherwise simulates twice which of these waiters can get their locks: with the session releasing all its
+     * locks, and with the session releasing none. A deadlock that exists without this session has the same result in
+     * both simulations, so it does not count.
      */
     private static final class DeadlockSearch {
         /** Marks leases, waiters and locks that this search has visited. */
@@ -180,7 +189,10 @@ final class DeadlockDetector {
             }
         }
 
-        /** The waiter of the session in the same queue, if it is ahead. It is no multi-waiter yet if the session waits only once. */
+        /**
+         * The waiter of the session in the same queue, if it is ahead. It is no multi-waiter yet if the session waits
+         * only once.
+         */
         private @Nullable QueuedWaiter sessionWaiterAhead(Lock lock, QueuedWaiter waiter) {
             QueuedWaiter own = session.waitFor(lock.name);
             return own != null && own.sequence < waiter.sequence ? own : null;

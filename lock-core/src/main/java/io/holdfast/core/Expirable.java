@@ -1,6 +1,9 @@
 package io.holdfast.core;
 
-/** Something with a deadline in lease time: a lease, a waiter, a lock-delay or a revocation notice. {@link DeadlineHeap} sorts it by deadline. */
+/**
+ * Something with a deadline in lease time: a lease, a waiter, a lock-delay or a revocation notice. {@link DeadlineHeap}
+ * sorts it by deadline.
+ */
 abstract sealed class Expirable permits LeaseState, QueuedWaiter, LockDelay, RevocationNotice {
     /** The index in the heap; −1 outside. Only the heap changes it. */
     int heapIndex = -1;
@@ -29,12 +32,18 @@ abstract sealed class Expirable permits LeaseState, QueuedWaiter, LockDelay, Rev
         deadlineNanos = nanos;
     }
 
-    /** Whether the deadline has passed. An object that is due has ended for every command, even if no entry has expired it yet. */
+    /**
+     * Whether the deadline has passed. An object that is due has ended for every command, even if no entry has expired
+     * it yet.
+     */
     final boolean isDue(long clockNanos) {
         return deadlineNanos <= clockNanos;
     }
 
-    /** Implements {@link io.holdfast.core.image.SnapshotRecord#exchangeCountedBytes} for the subclasses that are records. */
+    /**
+     * Implements {@link io.holdfast.core.image.SnapshotRecord#exchangeCountedBytes} for the subclasses that are
+     * records.
+     */
     public final int exchangeCountedBytes(int bytes) {
         int before = countedBytes;
         countedBytes = bytes;

@@ -20,15 +20,19 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes who holds a lock and who waits for it: grants, ends, converts and hands off holds, and adds and removes waiters.
+ * Changes who holds a lock and who waits for it: grants, ends, converts and hands off holds, and adds and removes
+ * waiters.
  *
- * <p>When a hold ends or a waiter leaves, {@link #grantToWaiters()} grants the lock to the next waiters in the same log entry.
+ * <p>When a hold ends or a waiter leaves, {@link #grantToWaiters()} grants the lock to the next waiters in the same log
+ * entry.
  */
 final class GrantOperations {
     private final State state;
     private final RequestHistory history;
 
-    /** Locks whose first waiter may get the lock now, and locks that may have become unused. Empty between two commands. */
+    /**
+     * Locks whose first waiter may get the lock now, and locks that may have become unused. Empty between two commands.
+     */
     private final Deque<Lock> changedLocks = new ArrayDeque<>();
 
     GrantOperations(State state, RequestHistory history) {
@@ -56,7 +60,10 @@ final class GrantOperations {
         return set;
     }
 
-    /** Grants a lock to a key. Replaces the hold of a deleted key with the same name, without a moment in which the lock is free. */
+    /**
+     * Grants a lock to a key. Replaces the hold of a deleted key with the same name, without a moment in which the lock
+     * is free.
+     */
     void grantKey(LockName name, LeaseState lease, FencingToken token) {
         Lock lock = state.getOrCreateLock(name, 0);
         Hold before = lock.holders.first();
@@ -276,7 +283,10 @@ final class GrantOperations {
                 hold.name(), hold.lease.owner(), hold.lease.label(), hold.token(), deadline, reason, by));
     }
 
-    /** Replaces a hold by one of the same owner in another mode, without a moment in which the lock is free. A revocation notice stays in force. */
+    /**
+     * Replaces a hold by one of the same owner in another mode, without a moment in which the lock is free. A
+     * revocation notice stays in force.
+     */
     Hold convert(Hold before, RequestIdentity request, HoldTerms terms) {
         RevocationNotice notice = before.notice;
         before.notice = null;

@@ -28,7 +28,10 @@ final class Hold implements SnapshotRecord, Holders {
     /** Changes when the holder releases some permits or publishes another value. */
     HoldTerms terms;
 
-    /** The requests that this hold answers: the acquire or conversion that created it, and later ones of the same session. Empty if the lock was granted as part of a set, or handed off to an owner that has not asked for it yet. */
+    /**
+     * The requests that this hold answers: the acquire or conversion that created it, and later ones of the same
+     * session. Empty if the lock was granted as part of a set, or handed off to an owner that has not asked for it yet.
+     */
     List<RequestIdentity> requests;
 
     /** The revocation notice, if the hold is being revoked. */

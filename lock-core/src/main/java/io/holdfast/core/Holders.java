@@ -79,7 +79,10 @@ sealed interface Holders permits Hold, Holders.Sorted {
         return views;
     }
 
-    /** Two or more holds, or none. Sorted maps instead of hash maps, because clients choose the owner names and could cause hash collisions. */
+    /**
+     * Two or more holds, or none. Sorted maps instead of hash maps, because clients choose the owner names and could
+     * cause hash collisions.
+     */
     final class Sorted implements Holders {
         private static final Holders NONE = new Sorted();
 

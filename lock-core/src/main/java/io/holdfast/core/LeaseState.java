@@ -20,7 +20,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The lease of a session, or of one hold or waiter of a one-shot owner. It ends at its deadline unless the client renews it. */
+/**
+ * The lease of a session, or of one hold or waiter of a one-shot owner. It ends at its deadline unless the client
+ * renews it.
+ */
 abstract sealed class LeaseState extends Expirable {
     private long ttlNanos;
 
@@ -43,7 +46,10 @@ abstract sealed class LeaseState extends Expirable {
     /** The owner as snapshots store it in the record of a hold or waiter. */
     abstract OwnerImage ownerImage();
 
-    /** The snapshot records that contain this lease: that of the session, or those of the holds or waiter of a one-shot owner. */
+    /**
+     * The snapshot records that contain this lease: that of the session, or those of the holds or waiter of a one-shot
+     * owner.
+     */
     abstract Collection<? extends SnapshotRecord> records();
 
     /** The heap that this lease adds to the record of a hold or waiter. A session has a record of its own. */
@@ -52,7 +58,9 @@ abstract sealed class LeaseState extends Expirable {
     /** In an order that is the same on every node. */
     abstract Collection<Hold> holds();
 
-    /** In an order that is the same on every node. A waiter of a session for several locks occurs once for each lock. */
+    /**
+     * In an order that is the same on every node. A waiter of a session for several locks occurs once for each lock.
+     */
     abstract Collection<QueuedWaiter> waits();
 
     /** The number of waiters. A waiter for several locks counts once. */
@@ -278,7 +286,10 @@ abstract sealed class LeaseState extends Expirable {
         }
     }
 
-    /** The lease of a one-shot owner. It belongs to one waiter first, and then to the hold or holds that this waiter was granted. */
+    /**
+     * The lease of a one-shot owner. It belongs to one waiter first, and then to the hold or holds that this waiter was
+     * granted.
+     */
     static sealed class OfHold extends LeaseState {
         /** Only the id, which saves an object for each lease. */
         private final String ownerId;

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens, renews, closes and expires leases: those of sessions, and those of single holds and waiters.
  *
- * <p>A lease that is due has ended for every command, even if no entry has expired it yet: one entry expires a limited number of leases. Commands therefore call one of the {@code expireDue} methods for what they refer to.
+ * <p>A lease that is due has ended for every command, even if no entry has expired it yet: one entry expires a limited
+ * number of leases. Commands therefore call one of the {@code expireDue} methods for what they refer to.
  */
 final class LeaseTable {
     private final State state;
@@ -107,7 +108,10 @@ final class LeaseTable {
 
     // ---- leases
 
-    /** Returns the principal for whose limits a new lock counts: that of the session, or the given one for a one-shot owner. */
+    /**
+     * Returns the principal for whose limits a new lock counts: that of the session, or the given one for a one-shot
+     * owner.
+     */
     static String principalOf(LeaseState.@Nullable OfSession session, String ofOneShot) {
         return session == null ? ofOneShot : session.principal();
     }
@@ -140,7 +144,10 @@ final class LeaseTable {
         state.leaseCount++;
     }
 
-    /** Extends the lease by its TTL from now. Never shortens it: the client relies on the time that it was given (invariant I3). */
+    /**
+     * Extends the lease by its TTL from now. Never shortens it: the client relies on the time that it was given
+     * (invariant I3).
+     */
     void renew(LeaseState lease) {
         long deadline = state.clockNanos() + lease.ttlNanos();
         if (deadline > lease.deadlineNanos()) {
@@ -158,7 +165,8 @@ final class LeaseTable {
     // ---- expiry
 
     /**
-     * Expires the leases, waits, lock-delays and revocation notices that are due, up to the limit for one entry. The leader commits further entries for the rest.
+     * Expires the leases, waits, lock-delays and revocation notices that are due, up to the limit for one entry. The
+     * leader commits further entries for the rest.
      *
      * <p>All waiters that are due leave their queues before any lock is granted to the next waiter.
      */

@@ -13,11 +13,16 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The holders and the queue of one lock. It exists only while it has a holder, a waiter or a lock-delay (invariant I7). */
+/**
+ * The holders and the queue of one lock. It exists only while it has a holder, a waiter or a lock-delay (invariant I7).
+ */
 final class Lock {
     final LockName name;
 
-    /** The number of permits of a semaphore; 0 for a lock. The first request decides, and it stays until nobody holds the lock or waits for it. */
+    /**
+     * The number of permits of a semaphore; 0 for a lock. The first request decides, and it stays until nobody holds
+     * the lock or waits for it.
+     */
     final int capacity;
 
     Holders holders = Holders.none();

@@ -40,7 +40,8 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * The replicated lock table: executes log entries and answers queries about locks and sessions. All rules about locks are in this package.
+ * The replicated lock table: executes log entries and answers queries about locks and sessions. All rules about locks
+ * are in this package.
  *
  * <p>Not thread safe. One thread applies entries, and no other thread may read meanwhile.
  */
@@ -88,13 +89,16 @@ public final class LockTable {
     }
 
     /**
-     * Restores a table from the records of a snapshot. It continues exactly like the table that the snapshot was taken from, and {@link #takeChanges} returns only later changes.
+     * Restores a table from the records of a snapshot. It continues exactly like the table that the snapshot was taken
+     * from, and {@link #takeChanges} returns only later changes.
      *
-     * <p>A cluster that starts a new log first raises the index with {@link StoreImage#at}, so that the tokens continue to grow.
+     * <p>A cluster that starts a new log first raises the index with {@link StoreImage#at}, so that the tokens continue
+     * to grow.
      *
      * @param limits the limits of the store, the same as before
      * @param store the record of the whole store
-     * @param images all other records, grouped as sessions, holds, waiters, finished requests, ended sessions and events. The last three groups must be sorted by ordinal; within the others any order is allowed
+     * @param images all other records, grouped as sessions, holds, waiters, finished requests, ended sessions and
+     *     events. The last three groups must be sorted by ordinal; within the others any order is allowed
      * @return the restored table
      * @throws IllegalArgumentException if the records contradict each other; the message names the first wrong record
      */
@@ -120,7 +124,8 @@ public final class LockTable {
     /**
      * Executes one committed log entry.
      *
-     * <p>First advances the lease clock, then expires what is due, then executes the commands in order. The result depends only on the state and the entry, so it is the same on every node (invariant I5).
+     * <p>First advances the lease clock, then expires what is due, then executes the commands in order. The result
+     * depends only on the state and the entry, so it is the same on every node (invariant I5).
      *
      * @param position the log index, greater than all earlier ones, and the lease time of the entry
      * @param commands the commands of the entry; empty for a tick
@@ -199,7 +204,8 @@ public final class LockTable {
     }
 
     /**
-     * Returns the current outcome of an acquire that was queued earlier: granted, still queued, or ended. Changes nothing.
+     * Returns the current outcome of an acquire that was queued earlier: granted, still queued, or ended. Changes
+     * nothing.
      *
      * @param acquire the command as it was applied
      * @return the answer that a retry would get, but without renewing the lease
@@ -228,7 +234,9 @@ public final class LockTable {
         return state.clockNanos();
     }
 
-    /** {@return the next lease time at which something expires unless it is renewed, in ns; empty if nothing expires} */
+    /**
+     * {@return the next lease time at which something expires unless it is renewed, in ns; empty if nothing expires}
+     */
     public OptionalLong nextDeadlineNanos() {
         long next = state.deadlines.earliest().map(Expirable::deadlineNanos).orElse(KeyspaceLocks.NO_DEADLINE);
         if (state.featureLevel() >= FeatureLevel.STRICT_KEYS) {
@@ -269,7 +277,10 @@ public final class LockTable {
         return state.waiterCount;
     }
 
-    /** {@return the number of leases: one for each session, each key of a keyspace, and each hold or waiter of a one-shot owner} */
+    /**
+     * {@return the number of leases: one for each session, each key of a keyspace, and each hold or waiter of a
+     * one-shot owner}
+     */
     public int leaseCount() {
         return state.leaseCount;
     }
@@ -499,7 +510,8 @@ public final class LockTable {
     }
 
     /**
-     * Returns who held a lock at a wall-clock time, and how these holds ended. The wall clocks of leaders can be wrong and can be set back. If the time occurred more than once, the answer is marked as ambiguous.
+     * Returns who held a lock at a wall-clock time, and how these holds ended. The wall clocks of leaders can be wrong
+     * and can be set back. If the time occurred more than once, the answer is marked as ambiguous.
      *
      * @param name the lock
      * @param wallTimeMillis the time, in ms since 1970-01-01T00:00Z, ≥ 1
@@ -519,15 +531,21 @@ public final class LockTable {
         return state.changeCount();
     }
 
-    /** {@return how many of the changed records are finished requests, ended sessions and events. Their number is limited, and {@link #takeChanges} needs little time for them} */
+    /**
+     * {@return how many of the changed records are finished requests, ended sessions and events. Their number is
+     * limited, and {@link #takeChanges} needs little time for them}
+     */
     public int historyChangeCount() {
         return state.historyChangeCount();
     }
 
     /**
-     * Returns what has changed since the last call, or since the table was created or restored, and marks it as saved. The cost depends only on the number of changes.
+     * Returns what has changed since the last call, or since the table was created or restored, and marks it as saved.
+     * The cost depends only on the number of changes.
      *
-     * <p>The caller must store all changes in the order of the calls. If that fails, the stored snapshot is incomplete and must be replaced: call this method for {@link Changes#store}, and write all {@link #images}, without applying an entry in between.
+     * <p>The caller must store all changes in the order of the calls. If that fails, the stored snapshot is incomplete
+     * and must be replaced: call this method for {@link Changes#store}, and write all {@link #images}, without applying
+     * an entry in between.
      *
      * @return the changes
      */
@@ -536,7 +554,8 @@ public final class LockTable {
     }
 
     /**
-     * Returns all records of the state, except {@link Changes#store}, in the order of their keys. No entry may be applied during the iteration.
+     * Returns all records of the state, except {@link Changes#store}, in the order of their keys. No entry may be
+     * applied during the iteration.
      *
      * @return the records, created when the iterator reaches them
      */
@@ -545,7 +564,8 @@ public final class LockTable {
     }
 
     /**
-     * Returns a hash of the whole state, without the applied index. All nodes have the same digest at the same log index. Reads the whole state.
+     * Returns a hash of the whole state, without the applied index. All nodes have the same digest at the same log
+     * index. Reads the whole state.
      *
      * @return 16 hexadecimal digits
      */

@@ -18,7 +18,10 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Executes requests for a set of locks, which an owner gets all at once or not at all. {@link Acquires} does the same for one lock. */
+/**
+ * Executes requests for a set of locks, which an owner gets all at once or not at all. {@link Acquires} does the same
+ * for one lock.
+ */
 final class MultiLocks {
     private final State state;
     private final GrantOperations grants;
@@ -174,7 +177,9 @@ final class MultiLocks {
         return new Outcome.Released(newest.get());
     }
 
-    /** Returns the current outcome of an acquire that was granted or is queued; empty if it is neither. Changes nothing. */
+    /**
+     * Returns the current outcome of an acquire that was granted or is queued; empty if it is neither. Changes nothing.
+     */
     Optional<Outcome> currentOutcome(Command.AcquireAll all) {
         HoldSet set = grantedBy(all);
         return set != null

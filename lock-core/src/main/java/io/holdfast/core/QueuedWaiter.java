@@ -13,7 +13,10 @@ import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.view.WaiterView;
 import java.util.List;
 
-/** An owner's place in the queue of one lock, or in the queues of several locks that it gets at the same time. Its deadline is the wait deadline. */
+/**
+ * An owner's place in the queue of one lock, or in the queues of several locks that it gets at the same time. Its
+ * deadline is the wait deadline.
+ */
 final class QueuedWaiter extends Expirable implements SnapshotRecord {
     /** The locks that the owner waits for, in the order of their names. */
     final List<RequestedLock> requested;

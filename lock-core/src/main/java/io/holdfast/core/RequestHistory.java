@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Remembers how each request ended and answers its retries, so that no request has two effects (invariant I6).
  *
- * <p>Requests of a session are found by number, all others by id. The static methods work on the list of requests that one hold or waiter answers.
+ * <p>Requests of a session are found by number, all others by id. The static methods work on the list of requests that
+ * one hold or waiter answers.
  */
 final class RequestHistory {
     /** One hold or waiter answers at most this many requests at a time. */
@@ -76,7 +77,8 @@ final class RequestHistory {
     }
 
     /**
-     * Finds the answer to a request that has finished, and forgets the answers that the client of the session has received.
+     * Finds the answer to a request that has finished, and forgets the answers that the client of the session has
+     * received.
      *
      * @return empty if the request is new or still waiting
      */

@@ -78,7 +78,9 @@ final class Requests {
         };
     }
 
-    /** Returns the current outcome of an acquire that was applied earlier: granted, queued or ended. Changes nothing. */
+    /**
+     * Returns the current outcome of an acquire that was applied earlier: granted, queued or ended. Changes nothing.
+     */
     Outcome currentOutcome(Command.Acquire acquire) {
         LeaseState.OfSession session = sessionOf(acquire);
         CommandContext context = CommandContext.of(session, state.lock(acquire.name()), acquire.owner());
@@ -185,7 +187,10 @@ final class Requests {
         return refusal.orElseGet(() -> gaveUp(command.request(), session));
     }
 
-    /** Removes a request from the queue of one lock; empty if the lock was neither granted to this request nor is it waiting. */
+    /**
+     * Removes a request from the queue of one lock; empty if the lock was neither granted to this request nor is it
+     * waiting.
+     */
     private Optional<Outcome> giveUp(RequestIdentity request, CommandContext context) {
         Hold hold = context.hold();
         if (hold != null && hold.set != null && RequestHistory.contains(hold.set.requests, request)) {

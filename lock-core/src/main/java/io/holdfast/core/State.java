@@ -44,7 +44,9 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
-/** The replicated state of the store at one log index. It contains data and lookups; other classes contain the rules. */
+/**
+ * The replicated state of the store at one log index. It contains data and lookups; other classes contain the rules.
+ */
 final class State {
     private static final int EVENTS_FROM = 2;
 
@@ -79,7 +81,10 @@ final class State {
     final ExpiringIdMap<RequestId, FinishedRequest> finished;
     final ExpiringIdMap<SessionId, EndReason> endedSessions;
 
-    /** Changed sessions, holds, waiters and lock-delays. Each change must be marked here. The histories track their own changes. */
+    /**
+     * Changed sessions, holds, waiters and lock-delays. Each change must be marked here. The histories track their own
+     * changes.
+     */
     final DirtyRecords dirty = new DirtyRecords();
 
     /** The waiting requests. A request for a set of locks counts once. */
@@ -516,7 +521,10 @@ final class State {
         return digest.value();
     }
 
-    /** At feature level 1, the digest must be equal to that of the first version, because old and new nodes compare theirs. */
+    /**
+     * At feature level 1, the digest must be equal to that of the first version, because old and new nodes compare
+     * theirs.
+     */
     private void addTo(Digest digest, Lock lock) {
         digest.add(lock.name.value());
         if (featureLevel > 1) {

@@ -20,7 +20,8 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores a state from the records of a snapshot. Refuses records that contradict each other, because a wrong state would differ from that of the other nodes.
+ * Restores a state from the records of a snapshot. Refuses records that contradict each other, because a wrong state
+ * would differ from that of the other nodes.
  */
 final class StateRestorer {
     private final State state;
@@ -188,7 +189,10 @@ final class StateRestorer {
         return lock;
     }
 
-    /** Each lock needs a holder, a lock-delay, or a first waiter that also waits for other locks. Otherwise its first waiter would have got it. */
+    /**
+     * Each lock needs a holder, a lock-delay, or a first waiter that also waits for other locks. Otherwise its first
+     * waiter would have got it.
+     */
     private static void requireNoGrantableWaiter(Lock lock) {
         QueuedWaiter first = lock.queue.first();
         require(

@@ -1,4 +1,7 @@
-/** The lock table: applies log entries and returns outcomes and events. Pure code: no clock, thread, I/O or random numbers. */
+/**
+ * The lock table: applies log entries and returns outcomes and events. Pure code: no clock, thread, I/O or random
+ * numbers.
+ */
 @NullMarked
 package io.holdfast.core;
 

@@ -27,7 +27,10 @@ final class CycleCheck {
         return outcome instanceof Outcome.Deadlock ? new Outcome.Deadlock(List.of()) : outcome;
     }
 
-    /** Each reported path is a cycle. If nothing has changed since, all its edges exist, except the first, which the refusal prevented. */
+    /**
+     * Each reported path is a cycle. If nothing has changed since, all its edges exist, except the first, which the
+     * refusal prevented.
+     */
     static void check(Applied applied, LockTable table) {
         for (Outcome outcome : applied.outcomes()) {
             if (outcome instanceof Outcome.Deadlock deadlock

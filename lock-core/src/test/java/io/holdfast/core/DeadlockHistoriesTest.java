@@ -27,7 +27,10 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** In random histories, a wait is refused as a deadlock if and only if it would never end, although all other owners release what they can. */
+/**
+ * In random histories, a wait is refused as a deadlock if and only if it would never end, although all other owners
+ * release what they can.
+ */
 @Tag("slow")
 class DeadlockHistoriesTest {
     private static final long HISTORIES = Long.getLong("holdfast.deadlock.histories", 10_000);

@@ -87,7 +87,10 @@ class DeadlockTest {
         }
     }
 
-    /** Each session holds a lock, which another owner may share and will release, and waits for the lock of the next session. The last waits for the first. */
+    /**
+     * Each session holds a lock, which another owner may share and will release, and waits for the lock of the next
+     * session. The last waits for the first.
+     */
     private static List<WaitForEdge> circle(int count, HoldTerms held, HoldTerms wanted, boolean asSet) {
         TestStore fresh = TestStore.raised();
         List<TestStore.Client> clients = new ArrayList<>();

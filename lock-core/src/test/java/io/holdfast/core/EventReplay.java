@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Rebuilds the holders of each lock from the events alone, remembers them for each entry, and compares them with the history of the lock table. */
+/**
+ * Rebuilds the holders of each lock from the events alone, remembers them for each entry, and compares them with the
+ * history of the lock table.
+ */
 final class EventReplay {
     /** The holders after an entry; the wall time is 0 below the feature level that has one. */
     private record Page(long index, long clock, long wallTime, Map<LockName, Map<FencingToken, LeaseOwner>> holders) {}
@@ -184,7 +187,10 @@ final class EventReplay {
         assertThat(table.heldAtTime(name, last.clock + 1)).isEqualTo(new HeldAt.NotYet());
     }
 
-    /** Each reported holder held the lock when a leader's clock showed this time. If there was only one such moment, all holders are reported. */
+    /**
+     * Each reported holder held the lock when a leader's clock showed this time. If there was only one such moment, all
+     * holders are reported.
+     */
     private void checkWallTimes(LockTable table) {
         List<Page> timed = pages.stream().filter(it -> it.wallTime > 0).toList();
         if (timed.isEmpty()) {

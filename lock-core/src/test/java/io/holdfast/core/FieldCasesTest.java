@@ -34,7 +34,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Failures of other lock systems that concern the lock table and have no better place among the tests. {@code jepsen-tests/cases.md} lists all. */
+/**
+ * Failures of other lock systems that concern the lock table and have no better place among the tests.
+ * {@code jepsen-tests/cases.md} lists all.
+ */
 class FieldCasesTest {
     private static final Duration TTL = ofSeconds(10);
     private static final LockName K = new LockName("k");

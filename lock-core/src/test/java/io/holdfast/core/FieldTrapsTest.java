@@ -33,7 +33,10 @@ class FieldTrapsTest {
 
     private final TestStore store = TestStore.raised();
 
-    /** Hazelcast, etcd and ZooKeeper number the request. A client that asked early and got the lock late then has a low number. */
+    /**
+     * Hazelcast, etcd and ZooKeeper number the request. A client that asked early and got the lock late then has a low
+     * number.
+     */
     @Test
     void enqueue_index_a_set_that_is_granted_last_has_the_greatest_token() {
         store.tries("x", "X", TTL);
@@ -186,7 +189,10 @@ class FieldTrapsTest {
         assertThat(store.isEmpty()).isTrue();
     }
 
-    /** A grant after a wait contains the remaining time of the lease. Otherwise the holder would rely on it for too long. */
+    /**
+     * A grant after a wait contains the remaining time of the lease. Otherwise the holder would rely on it for too
+     * long.
+     */
     @Test
     void etcd_11456_a_grant_contains_the_remaining_time_of_its_lease() {
         store.tries("k", "A", TTL);

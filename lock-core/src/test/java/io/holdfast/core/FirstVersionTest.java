@@ -26,7 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * At feature level 1, a store behaves exactly like the first version of Holdfast and has the same digests. Nodes of both versions share a log during a rolling upgrade, and logs of the first version are replayed.
+ * At feature level 1, a store behaves exactly like the first version of Holdfast and has the same digests. Nodes of
+ * both versions share a log during a rolling upgrade, and logs of the first version are replayed.
  *
  * <p>The fingerprints were created with the first version. Never change them.
  */

@@ -1,7 +1,8 @@
 package io.holdfast.core;
 
 /**
- * One step of a random history. Each type interprets the numbers in its own way, so all combinations are valid and shrinking works.
+ * One step of a random history. Each type interprets the numbers in its own way, so all combinations are valid and
+ * shrinking works.
  *
  * @param kind the type of the step
  * @param who the owner, 0 to 4: three one-shot owners, two sessions

@@ -27,7 +27,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks each answer and event against the invariants I1 to I4 and I6 and the queue order, as clients and watchers see them. It does not execute commands, so it also finds errors that the table and the model share.
+ * Checks each answer and event against the invariants I1 to I4 and I6 and the queue order, as clients and watchers see
+ * them. It does not execute commands, so it also finds errors that the table and the model share.
  */
 final class InvariantLedger extends TrackedClaims {
     private final Map<LockName, Long> delayedUntil = new HashMap<>();

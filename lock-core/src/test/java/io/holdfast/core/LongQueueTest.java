@@ -40,7 +40,10 @@ class LongQueueTest {
     private long index;
     private long ids;
 
-    /** The first waiter, one in the middle that times out, one whose lease ends, and one that gives up. All others must not be accessed. */
+    /**
+     * The first waiter, one in the middle that times out, one whose lease ends, and one that gives up. All others must
+     * not be accessed.
+     */
     @BeforeEach
     void queue() throws ReflectiveOperationException {
         move(0);

@@ -33,7 +33,10 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Compares the lock table, a replay of its log and the simple model. All get the same entries and are compared after each one. A ledger checks the invariants. */
+/**
+ * Compares the lock table, a replay of its log and the simple model. All get the same entries and are compared after
+ * each one. A ledger checks the invariants.
+ */
 final class ModelComparison {
     /** One log entry. */
     record Entry(Position position, List<Command> commands) {}

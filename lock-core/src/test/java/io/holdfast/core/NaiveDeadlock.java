@@ -5,7 +5,10 @@ import io.holdfast.core.model.RequestedLock;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Decides whether a session would wait for itself: its wait never ends unless it releases something, and would end if it did. Repeats until no further owner can continue. */
+/**
+ * Decides whether a session would wait for itself: its wait never ends unless it releases something, and would end if
+ * it did. Repeats until no further owner can continue.
+ */
 final class NaiveDeadlock {
     private final List<NaiveClaim> claims;
     private final List<NaiveClaim> ending = new ArrayList<>();

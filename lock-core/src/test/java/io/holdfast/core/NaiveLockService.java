@@ -23,7 +23,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A simple model of the lock service, written from the rules and not from the code: plain lists, no indexes, no derived state. Slow, but easy to check. The properties compare the lock table with it.
+ * A simple model of the lock service, written from the rules and not from the code: plain lists, no indexes, no derived
+ * state. Slow, but easy to check. The properties compare the lock table with it.
  */
 final class NaiveLockService extends NaiveTransfers {
     NaiveLockService(Limits limits) {

@@ -201,7 +201,10 @@ abstract class NaiveState {
         }
     }
 
-    /** After a waiter has left or a hold has ended: grants the lock in queue order, up to the first waiter that cannot get it. */
+    /**
+     * After a waiter has left or a hold has ended: grants the lock in queue order, up to the first waiter that cannot
+     * get it.
+     */
     void grantToWaiters() {
         while (!changedLocks.isEmpty()) {
             LockName name = changedLocks.remove(0);

@@ -161,7 +161,10 @@ class SemaphoreTest {
         assertThatThrownBy(() -> store.returning("s", "A", -1)).isInstanceOf(IllegalArgumentException.class);
     }
 
-    /** In other systems, permits were lost by interrupts, reconnects and network failures, until no client got one any more. */
+    /**
+     * In other systems, permits were lost by interrupts, reconnects and network failures, until no client got one any
+     * more.
+     */
     @Test
     void curator_462_315_335_no_permit_is_lost_when_owners_expire_or_give_up() {
         Random random = new Random(4);

@@ -17,7 +17,10 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.Tag;
 import org.jspecify.annotations.Nullable;
 
-/** A snapshot that is updated with the changes always contains exactly the current state, and a restored table continues like the original. */
+/**
+ * A snapshot that is updated with the changes always contains exactly the current state, and a restored table continues
+ * like the original.
+ */
 class SnapshotProperties {
     private static final int STEPS = 50;
 

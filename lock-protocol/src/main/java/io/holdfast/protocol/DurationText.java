@@ -8,7 +8,10 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads durations as people write them: {@code 250ms}, {@code 1.5s}, {@code 10 s}, {@code 1h30m}, {@code 1d}, {@code PT10S}. */
+/**
+ * Reads durations as people write them: {@code 250ms}, {@code 1.5s}, {@code 10 s}, {@code 1h30m}, {@code 1d},
+ * {@code PT10S}.
+ */
 public final class DurationText {
     private static final Pattern PART = Pattern.compile("(\\d+(?:\\.\\d+)?)\\s*([a-z]+)\\s*");
     private static final Pattern NUMBER = Pattern.compile("-?\\d+(\\.\\d+)?");
@@ -47,7 +50,8 @@ public final class DurationText {
      *
      * @param text the duration as somebody wrote it
      * @return the duration, in whole milliseconds; negative if the text begins with a minus sign
-     * @throws IllegalArgumentException if it is not a duration; the message repeats the text, says why, and what to write instead
+     * @throws IllegalArgumentException if it is not a duration; the message repeats the text, says why, and what to
+     *     write instead
      */
     public static Duration parse(String text) {
         String plain = InvisibleCharacters.strip(text).strip().toLowerCase(Locale.ROOT);

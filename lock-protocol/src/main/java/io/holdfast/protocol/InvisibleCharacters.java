@@ -7,7 +7,8 @@ import java.util.OptionalInt;
 /**
  * Finds characters that nobody sees, such as the byte-order mark that editors put at the start of a file.
  *
- * <p>Two texts that look the same must not name two locks. Characters that change how visible text looks, such as the joiners in emoji and in Persian, count as invisible only at the start and the end.
+ * <p>Two texts that look the same must not name two locks. Characters that change how visible text looks, such as the
+ * joiners in emoji and in Persian, count as invisible only at the start and the end.
  */
 public final class InvisibleCharacters {
     private static final int ZERO_WIDTH_NON_JOINER = 0x200C;
@@ -16,7 +17,8 @@ public final class InvisibleCharacters {
     private InvisibleCharacters() {}
 
     /**
-     * Removes invisible characters, line ends and special spaces from the start and the end of a text. Ordinary spaces stay.
+     * Removes invisible characters, line ends and special spaces from the start and the end of a text. Ordinary spaces
+     * stay.
      *
      * @param text any text
      * @return the text without them

@@ -15,7 +15,8 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * A Holdfast cluster in the memory of a test, with virtual time that the test moves. A test can show within milliseconds what an application does when it loses its lock. Not thread safe, but its clients are.
+ * A Holdfast cluster in the memory of a test, with virtual time that the test moves. A test can show within
+ * milliseconds what an application does when it loses its lock. Not thread safe, but its clients are.
  *
  * <pre>{@code
  * try (InMemoryHoldfast holdfast = InMemoryHoldfast.start()) {
@@ -31,7 +32,9 @@ import java.util.function.UnaryOperator;
  * }
  * }</pre>
  *
- * <p>It runs the same code as a real node, without disk and network. Each client is in a simulated process of its own. The thread of the test, which has started this, never blocks: if a call has to wait, virtual time passes until the result is there. Other threads wait until the test lets time pass.
+ * <p>It runs the same code as a real node, without disk and network. Each client is in a simulated process of its own.
+ * The thread of the test, which has started this, never blocks: if a call has to wait, virtual time passes until the
+ * result is there. Other threads wait until the test lets time pass.
  */
 public final class InMemoryHoldfast implements AutoCloseable {
     /** A restore skips log indexes, as that of a real cluster does. */
@@ -111,7 +114,9 @@ public final class InMemoryHoldfast implements AutoCloseable {
     }
 
     /**
-     * Freezes the process of a client, as a long GC pause does: while time passes, it renews no lease and receives no messages. If the test reads the state of its locks, it sees what the process would see if it continued at this moment.
+     * Freezes the process of a client, as a long GC pause does: while time passes, it renews no lease and receives no
+     * messages. If the test reads the state of its locks, it sees what the process would see if it continued at this
+     * moment.
      *
      * @param client the client
      */

@@ -7,7 +7,8 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Gives each test method its own {@link InMemoryHoldfast} and the first client of it as parameters. It starts within a few milliseconds when a test needs it, and stops at the end of the test.
+ * Gives each test method its own {@link InMemoryHoldfast} and the first client of it as parameters. It starts within a
+ * few milliseconds when a test needs it, and stops at the end of the test.
  *
  * <pre>{@code
  * @ExtendWith(InMemoryHoldfastExtension.class)

@@ -7,7 +7,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Counts requests of application threads that have not arrived at the cluster yet. Virtual time must not pass until then; otherwise a waiting client could lose its place only because the test runs fast. Thread safe.
+ * Counts requests of application threads that have not arrived at the cluster yet. Virtual time must not pass until
+ * then; otherwise a waiting client could lose its place only because the test runs fast. Thread safe.
  */
 final class PendingRequests {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -23,7 +23,10 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A real cluster of one node in this JVM, on free ports and with its data in a temporary folder. It is for tests that need sockets, disk and real time. Thread safe. */
+/**
+ * A real cluster of one node in this JVM, on free ports and with its data in a temporary folder. It is for tests that
+ * need sockets, disk and real time. Thread safe.
+ */
 public final class RealHoldfast implements AutoCloseable {
     private static final Set<Integer> GIVEN_PORTS = ConcurrentHashMap.newKeySet();
 

@@ -7,7 +7,8 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Gives test methods a {@link RealHoldfast} and its client as parameters. It starts when a test needs it. All tests of the run share it, so each test should use its own names.
+ * Gives test methods a {@link RealHoldfast} and its client as parameters. It starts when a test needs it. All tests of
+ * the run share it, so each test should use its own names.
  *
  * <pre>{@code
  * @ExtendWith(RealHoldfastExtension.class)

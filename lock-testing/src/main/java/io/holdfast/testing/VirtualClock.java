@@ -6,7 +6,8 @@ import java.util.PriorityQueue;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The virtual time of an {@link InMemoryHoldfast}. It passes only when the test moves it. Events that are due run in their order, on the thread that moves the clock. Thread safe.
+ * The virtual time of an {@link InMemoryHoldfast}. It passes only when the test moves it. Events that are due run in
+ * their order, on the thread that moves the clock. Thread safe.
  */
 public final class VirtualClock {
     static final long START_NANOS = 1_000_000_000_000L;
@@ -59,7 +60,8 @@ public final class VirtualClock {
     }
 
     /**
-     * Lets time pass. When this returns, everything that was due has happened: leases were renewed or have expired, waiting clients got their locks, and listeners were called. This takes almost no real time.
+     * Lets time pass. When this returns, everything that was due has happened: leases were renewed or have expired,
+     * waiting clients got their locks, and listeners were called. This takes almost no real time.
      *
      * @param duration the time that passes
      * @throws IllegalStateException if another thread of the application does not finish a request

@@ -23,7 +23,8 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /**
- * A simulated process with one client: its clocks, its timer and its network. It can be frozen or disconnected. Thread safe.
+ * A simulated process with one client: its clocks, its timer and its network. It can be frozen or disconnected. Thread
+ * safe.
  *
  * <p>The thread of the test never blocks. When it has to wait, it moves the virtual clock.
  */

@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** No two clients assume that they hold a lock at the same time, regardless of faults of clocks, networks and processes. */
+/**
+ * No two clients assume that they hold a lock at the same time, regardless of faults of clocks, networks and processes.
+ */
 class LeaseSafetyTest {
     private static final int SEED = Integer.getInteger("holdfast.seed", 1);
 

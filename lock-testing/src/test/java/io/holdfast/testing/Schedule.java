@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/** Three clients compete for one lock while clocks drift, messages are slow or lost, and processes are frozen or suspended. One seed determines everything. */
+/**
+ * Three clients compete for one lock while clocks drift, messages are slow or lost, and processes are frozen or
+ * suspended. One seed determines everything.
+ */
 final class Schedule {
     private static final int CLIENTS = 3;
     private static final int STEPS = 25;

@@ -18,7 +18,10 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Measures the time to expire a lease. Each call advances the lease time by 100 ms, so the store is filled again before its other leases expire. */
+/**
+ * Measures the time to expire a lease. Each call advances the lease time by 100 ms, so the store is filled again before
+ * its other leases expire.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

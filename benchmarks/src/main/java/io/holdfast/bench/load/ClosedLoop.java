@@ -16,7 +16,10 @@ import org.HdrHistogram.Recorder;
 final class ClosedLoop implements AutoCloseable {
     private static final int DIGITS = 3;
 
-    /** The range of the histograms. With a fixed range they never grow; growing makes threads wait for each other, and virtual threads can then block forever. */
+    /**
+     * The range of the histograms. With a fixed range they never grow; growing makes threads wait for each other, and
+     * virtual threads can then block forever.
+     */
     static final long LONGEST_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private static final int STOP_SECONDS = 30;
@@ -105,7 +108,10 @@ final class ClosedLoop implements AutoCloseable {
         return measureDuring(() -> Thread.sleep((long) (seconds * 1_000)));
     }
 
-    /** Measures until a fault has happened and the callers have then received answers for two seconds. Ends after {@code maxSeconds} at the latest. */
+    /**
+     * Measures until a fault has happened and the callers have then received answers for two seconds. Ends after
+     * {@code maxSeconds} at the latest.
+     */
     LoadInterval measureOutage(int maxSeconds, BooleanSupplier hasFailed) throws InterruptedException {
         return measureDuring(() -> {
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(maxSeconds);

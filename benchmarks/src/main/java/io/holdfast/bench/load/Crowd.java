@@ -11,7 +11,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Many connections to a port that other clients need: idle ones, very slow ones, and ones that send large requests. Those that the server closes are opened again. */
+/**
+ * Many connections to a port that other clients need: idle ones, very slow ones, and ones that send large requests.
+ * Those that the server closes are opened again.
+ */
 final class Crowd implements AutoCloseable {
     static final int IDLE = 5_000;
     static final int SLOW = 500;

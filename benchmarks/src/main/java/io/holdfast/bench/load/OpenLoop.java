@@ -14,7 +14,8 @@ import org.HdrHistogram.ConcurrentHistogram;
 /**
  * Sends requests at a fixed rate, even if earlier requests have no answer yet.
  *
- * <p>Latencies are measured from the planned time of a request. So if a service stops for a second, all requests of this second have a high latency.
+ * <p>Latencies are measured from the planned time of a request. So if a service stops for a second, all requests of
+ * this second have a high latency.
  */
 final class OpenLoop {
     private static final int CALLERS = 256;

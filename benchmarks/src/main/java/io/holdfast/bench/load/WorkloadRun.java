@@ -50,7 +50,8 @@ public final class WorkloadRun {
      * @param system the lock service
      * @param sizes the sizes of the workloads
      * @param results gets each result at once
-     * @param onMeasure is called after the warm-up of distinct-names, one-lock and fixed-rate, when the measurement begins
+     * @param onMeasure is called after the warm-up of distinct-names, one-lock and fixed-rate, when the measurement
+     *     begins
      */
     public WorkloadRun(String name, LockSystem system, Sizes sizes, Consumer<BenchResult> results, Runnable onMeasure) {
         this.name = name;

@@ -27,7 +27,8 @@ final class Costs {
     /**
      * One cost.
      *
-     * @param code the innermost method of Holdfast, and the library that it has called; only the library if Holdfast has not called it
+     * @param code the innermost method of Holdfast, and the library that it has called; only the library if Holdfast
+     *     has not called it
      * @param percent its share of all samples
      * @param mostly the method that most of its samples were in
      */

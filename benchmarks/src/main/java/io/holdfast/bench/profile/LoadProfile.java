@@ -20,7 +20,8 @@ import java.util.TreeMap;
  * @param clients the number of callers; for fixed-rate the locks a second
  * @param pairs the number of locks that were acquired and released
  * @param figures the costs of one such pair, or of one log entry, by name; each name contains the unit
- * @param threadPercent the share of each thread in the processor time; threads whose names differ only in a number are one
+ * @param threadPercent the share of each thread in the processor time; threads whose names differ only in a number are
+ *     one
  * @param cpu the code that used most processor time. The threads for compilation and garbage collection have no samples
  * @param memory the code that allocated most memory
  */

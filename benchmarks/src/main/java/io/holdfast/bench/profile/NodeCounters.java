@@ -10,9 +10,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The resource counters of Linux for the processes of the nodes since their start. Unlike wall-clock times, these counters hardly depend on what else runs on the machine.
+ * The resource counters of Linux for the processes of the nodes since their start. Unlike wall-clock times, these
+ * counters hardly depend on what else runs on the machine.
  *
- * @param cpuNanos the processor time in ns by the name of the thread; threads whose names differ only in a number are one
+ * @param cpuNanos the processor time in ns by the name of the thread; threads whose names differ only in a number are
+ *     one
  * @param switches how often a thread had to wait or was interrupted
  * @param calls the system calls that read or write
  */

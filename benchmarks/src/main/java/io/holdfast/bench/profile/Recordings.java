@@ -14,7 +14,10 @@ import jdk.jfr.consumer.RecordedStackTrace;
 import jdk.jfr.consumer.RecordingFile;
 import org.jspecify.annotations.Nullable;
 
-/** The JDK Flight Recorder of each node: which code uses the processor and allocates memory, disk syncs, and pauses for garbage collection. */
+/**
+ * The JDK Flight Recorder of each node: which code uses the processor and allocates memory, disk syncs, and pauses for
+ * garbage collection.
+ */
 final class Recordings {
     /** From this version on, the recorder samples the processor time on Linux, also that of system calls. */
     private static final int FIRST_WITH_CPU_SAMPLES = 25;

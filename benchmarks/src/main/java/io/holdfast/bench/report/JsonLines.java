@@ -29,7 +29,10 @@ public final class JsonLines {
         }
     }
 
-    /** {@return a summary for scripts: the median of each figure, and the lowest and highest value if there were several rounds} */
+    /**
+     * {@return a summary for scripts: the median of each figure, and the lowest and highest value if there were several
+     * rounds}
+     */
     public static String summary(RoundSummary summary) {
         ObjectNode node = MAPPER.createObjectNode()
                 .put("system", summary.system())

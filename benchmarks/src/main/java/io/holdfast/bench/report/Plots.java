@@ -20,7 +20,9 @@ import org.knowm.xchart.style.Styler;
 import org.knowm.xchart.style.markers.SeriesMarkers;
 import org.w3c.dom.Document;
 
-/** Plots the figures of distinct-names over the number of clients, as SVG files. Bars show the range between the rounds. */
+/**
+ * Plots the figures of distinct-names over the number of clients, as SVG files. Bars show the range between the rounds.
+ */
 public final class Plots {
     private static final int WIDTH = 800;
     private static final int HEIGHT = 500;

@@ -7,7 +7,10 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Threads for callers that block. They are virtual if the Java version allows that, so that a thousand callers cost little. */
+/**
+ * Threads for callers that block. They are virtual if the Java version allows that, so that a thousand callers cost
+ * little.
+ */
 public final class CallerThreads {
     /** From this version on, a virtual thread that blocks in {@code synchronized} releases its carrier thread. */
     private static final int FIRST_SUITABLE_JAVA = 24;
@@ -29,7 +32,10 @@ public final class CallerThreads {
         void run(int number) throws Exception;
     }
 
-    /** Runs a task for each number below a count, many at the same time. Returns when all have ended, or throws the first failure. */
+    /**
+     * Runs a task for each number below a count, many at the same time. Returns when all have ended, or throws the
+     * first failure.
+     */
     static void each(int count, Step step) throws Exception {
         Semaphore places = new Semaphore(AT_ONCE);
         AtomicReference<@Nullable Exception> failure = new AtomicReference<>();

@@ -21,9 +21,11 @@ import java.io.IOException;
 import java.net.Socket;
 
 /**
- * A gRPC call as the bytes of a whole HTTP/2 connection. Sending them costs little. A gRPC client would encode the request each time, and its work would delay the measured callers in the same process.
+ * A gRPC call as the bytes of a whole HTTP/2 connection. Sending them costs little. A gRPC client would encode the
+ * request each time, and its work would delay the measured callers in the same process.
  *
- * <p>It ignores flow control, so the request must fit into the initial flow-control window of the server. That is 1 MiB for a node.
+ * <p>It ignores flow control, so the request must fit into the initial flow-control window of the server. That is 1 MiB
+ * for a node.
  */
 final class EncodedGrpcCall {
     private static final int STREAM = 1;

@@ -19,7 +19,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import org.awaitility.Awaitility;
 
-/** Three etcd nodes, and the lock API of jetcd. Each caller has one lease, which is renewed, as in the sessions of etcd. */
+/**
+ * Three etcd nodes, and the lock API of jetcd. Each caller has one lease, which is renewed, as in the sessions of etcd.
+ */
 final class Etcd implements LockSystem, LockSystem.Leases, LockSystem.Reads, LockSystem.Leader {
     private static final int NODES = 3;
     private static final int FIRST_PORT = 12_379;

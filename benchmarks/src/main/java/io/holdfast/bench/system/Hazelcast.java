@@ -17,7 +17,10 @@ import java.util.Objects;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
-/** Three members of the CP subsystem of Hazelcast, and its FencedLock. The open-source edition has its log only in memory. */
+/**
+ * Three members of the CP subsystem of Hazelcast, and its FencedLock. The open-source edition has its log only in
+ * memory.
+ */
 final class Hazelcast implements LockSystem {
     private static final int NODES = 3;
     private static final int FIRST_PORT = 12_701;

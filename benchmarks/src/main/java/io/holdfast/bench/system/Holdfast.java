@@ -26,7 +26,10 @@ import java.util.stream.StreamSupport;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
-/** Holdfast as {@code holdfast up} starts it, and its Java client. Up to 2,000 callers share one client, as in an application. */
+/**
+ * Holdfast as {@code holdfast up} starts it, and its Java client. Up to 2,000 callers share one client, as in an
+ * application.
+ */
 final class Holdfast
         implements LockSystem,
                 LockSystem.Reads,

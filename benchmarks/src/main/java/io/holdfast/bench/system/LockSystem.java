@@ -7,7 +7,8 @@ import java.util.Optional;
 /**
  * A lock service: its servers on this machine, and its own client library. Thread safe, except for start and stop.
  *
- * <p>The nested interfaces are for features that only some lock services have. All methods can throw the exceptions of the client library.
+ * <p>The nested interfaces are for features that only some lock services have. All methods can throw the exceptions of
+ * the client library.
  */
 public interface LockSystem {
     /** {@return the program that has to be installed first; empty if nothing is missing} */
@@ -97,7 +98,9 @@ public interface LockSystem {
         /** {@return the number of live leases on the leader} */
         long leases() throws Exception;
 
-        /** {@return the time of the slowest server in ms, after all servers have taken a snapshot, one after another} */
+        /**
+         * {@return the time of the slowest server in ms, after all servers have taken a snapshot, one after another}
+         */
         double snapshot() throws Exception;
     }
 
@@ -112,7 +115,8 @@ public interface LockSystem {
      *
      * @param name tells the results for different ports apart
      * @param address of the port
-     * @param endlessRequest the beginning of a request, a character for each byte; the last one can be repeated without an end
+     * @param endlessRequest the beginning of a request, a character for each byte; the last one can be repeated without
+     *     an end
      * @param largestRequest sends the largest request that the server accepts, and waits for the answer
      */
     record CrowdedPort(String name, InetSocketAddress address, String endlessRequest, Request largestRequest) {

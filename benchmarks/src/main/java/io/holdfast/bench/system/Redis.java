@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 
-/** One Redis server that syncs each write. It has no replication and no fencing tokens; it shows the cost of a simpler service. */
+/**
+ * One Redis server that syncs each write. It has no replication and no fencing tokens; it shows the cost of a simpler
+ * service.
+ */
 final class Redis extends RedisLocks {
     private static final String PORT = "16390";
 

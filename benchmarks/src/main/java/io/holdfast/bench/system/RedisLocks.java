@@ -15,7 +15,8 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lock that many applications build on Redis: acquired with SET NX PX, and released by a script that checks the owner. If SET fails, it is repeated after 1 to 10 ms.
+ * The lock that many applications build on Redis: acquired with SET NX PX, and released by a script that checks the
+ * owner. If SET fails, it is repeated after 1 to 10 ms.
  */
 abstract class RedisLocks implements LockSystem, LockSystem.Leases, LockSystem.Reads {
     private static final int CONNECTIONS = 4;

@@ -92,7 +92,10 @@ public final class Servers {
                 .toList();
     }
 
-    /** Stops all servers, and waits until they have ended. Otherwise an etcd that still stops would delete files of the next run. */
+    /**
+     * Stops all servers, and waits until they have ended. Otherwise an etcd that still stops would delete files of the
+     * next run.
+     */
     synchronized void stop() throws InterruptedException {
         List<Process> all = new ArrayList<>(processes.values());
         all.forEach(Process::destroy);

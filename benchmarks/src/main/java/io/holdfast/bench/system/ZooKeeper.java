@@ -68,7 +68,9 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
         connections.get(0).createContainers("/kept");
     }
 
-    /** {@return the default configuration, except for the shortest TTL and the number of connections from one machine} */
+    /**
+     * {@return the default configuration, except for the shortest TTL and the number of connections from one machine}
+     */
     private static String configuration(int node) {
         StringBuilder text = new StringBuilder("""
                 tickTime=2000
@@ -166,7 +168,10 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
         }
     }
 
-    /** In ZooKeeper, a lease is a session. The usual client starts two threads for each session, so this uses a simpler one. */
+    /**
+     * In ZooKeeper, a lease is a session. The usual client starts two threads for each session, so this uses a simpler
+     * one.
+     */
     @Override
     public Lost keep(int count, int ttlSeconds) throws Exception {
         AtomicLong lost = new AtomicLong();
@@ -178,7 +183,10 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
         return lost::get;
     }
 
-    /** The node of the abandoned lock comes before those of all waiting clients, because Curator sorts by the text after "lock-". */
+    /**
+     * The node of the abandoned lock comes before those of all waiting clients, because Curator sorts by the text after
+     * "lock-".
+     */
     @Override
     public long abandon(String name, int ttlSeconds) throws Exception {
         connections.get(0).createContainers("/locks/" + name);

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Checks the dependencies between the packages of all modules.
  *
- * <p>The harness, the benchmarks, the stage of the examples and the store for tests use every layer on purpose, so only the rules for names,
- * sizes and cycles apply to them.
+ * <p>The harness, the benchmarks, the stage of the examples and the store for tests use every layer on purpose, so only
+ * the rules for names, sizes and cycles apply to them.
  */
 class ArchitectureTest {
     private static final String CORE = "io.holdfast.core..";

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Makes the files of {@link CertsCommand}. It is a class of its own, because the help of all commands must work without the jars of the server. */
+/**
+ * Makes the files of {@link CertsCommand}. It is a class of its own, because the help of all commands must work without
+ * the jars of the server.
+ */
 final class CertificateFiles {
     private CertificateFiles() {}
 

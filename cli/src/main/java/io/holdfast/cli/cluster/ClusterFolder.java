@@ -15,7 +15,8 @@ import java.util.Properties;
 import java.util.stream.Stream;
 
 /**
- * The folder of a local cluster. It contains a marker file, which shows that 'holdfast up' made the folder, the endpoints for other commands, and a folder for each node. Other files in it are never touched.
+ * The folder of a local cluster. It contains a marker file, which shows that 'holdfast up' made the folder, the
+ * endpoints for other commands, and a folder for each node. Other files in it are never touched.
  *
  * @param root an absolute path
  */

@@ -19,7 +19,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A cluster of real node processes on this machine. Node i has port + i for clients, port + 10 + i for Raft, port + 30 + i for browsers and HTTP clients, and a port for each front door. */
+/**
+ * A cluster of real node processes on this machine. Node i has port + i for clients, port + 10 + i for Raft, port + 30
+ * + i for browsers and HTTP clients, and a port for each front door.
+ */
 public final class LocalCluster {
     private static final Shape DEFAULT = new Shape(3, 7400);
     private static final int MAX_NODES = 9;
@@ -76,7 +79,8 @@ public final class LocalCluster {
      * @param port the port below that of the first node; empty for the same
      * @param isFresh whether to delete an existing cluster first
      * @param timeout how long to wait for a leader
-     * @throws CommandFailure if the cluster cannot start. The nodes that this call has started are stopped then, unless only the leader is missing.
+     * @throws CommandFailure if the cluster cannot start. The nodes that this call has started are stopped then, unless
+     *     only the leader is missing.
      */
     public Up up(Optional<Integer> nodes, Optional<Integer> port, boolean isFresh, Duration timeout)
             throws InterruptedException {
@@ -194,7 +198,10 @@ public final class LocalCluster {
         }
     }
 
-    /** {@return whether all nodes answer and the leader has raised the feature level, which it does just after the start} */
+    /**
+     * {@return whether all nodes answer and the leader has raised the feature level, which it does just after the
+     * start}
+     */
     private static boolean isComplete(ClusterStatus status, int nodes) {
         int supported = status.nodes().stream()
                 .mapToInt(ClusterStatus.Node::featureLevelKnown)

@@ -75,7 +75,8 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
     /**
      * {@return the process of this node, if it runs}
      *
-     * <p>The pid in the file may belong to another process after a reboot. So the process must have been started with the configuration of this node.
+     * <p>The pid in the file may belong to another process after a reboot. So the process must have been started with
+     * the configuration of this node.
      */
     Optional<ProcessHandle> running() {
         try {

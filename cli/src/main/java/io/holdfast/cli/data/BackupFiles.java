@@ -26,7 +26,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
-/** Verifies and restores backups, and makes them from data folders. It needs classes of the server, which the launcher leaves out for most commands; so the command classes, which the help always loads, do not contain this code. */
+/**
+ * Verifies and restores backups, and makes them from data folders. It needs classes of the server, which the launcher
+ * leaves out for most commands; so the command classes, which the help always loads, do not contain this code.
+ */
 final class BackupFiles {
     private BackupFiles() {}
 

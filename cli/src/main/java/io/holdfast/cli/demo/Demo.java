@@ -21,7 +21,9 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
-/** Plays the demo on a temporary cluster: a worker that is frozen while it holds a lock, and a leader that is killed. */
+/**
+ * Plays the demo on a temporary cluster: a worker that is frozen while it holds a lock, and a leader that is killed.
+ */
 final class Demo {
     private static final int NODES = 3;
     private static final int LOWEST_PORT = 20_000;
@@ -30,7 +32,10 @@ final class Demo {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String LOCK = "tickets/8";
 
-    /** For the part with the leader. A short TTL of the user could end before a busy machine has elected the next leader. */
+    /**
+     * For the part with the leader. A short TTL of the user could end before a busy machine has elected the next
+     * leader.
+     */
     private static final Duration LEADER_TTL = Duration.ofSeconds(10);
 
     private final Duration ttl;

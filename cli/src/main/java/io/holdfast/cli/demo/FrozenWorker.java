@@ -6,7 +6,10 @@ import io.holdfast.cli.output.Durations;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** The story of a worker that is frozen between its look at the stock and its write, until its lease has expired and another worker has sold the last ticket. */
+/**
+ * The story of a worker that is frozen between its look at the stock and its write, until its lease has expired and
+ * another worker has sold the last ticket.
+ */
 public final class FrozenWorker {
     private final String endpoints;
     private final Duration ttl;

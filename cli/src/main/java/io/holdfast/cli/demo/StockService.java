@@ -11,7 +11,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** An HTTP service that has the stock in memory, so that the demo needs no database. One of its two paths has a {@link FencingFilter}. */
+/**
+ * An HTTP service that has the stock in memory, so that the demo needs no database. One of its two paths has a
+ * {@link FencingFilter}.
+ */
 final class StockService implements AutoCloseable {
     static final String GUARDED = "/guarded/stock/7";
     static final String OPEN = "/stock/7";

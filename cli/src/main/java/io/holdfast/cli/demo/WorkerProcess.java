@@ -18,7 +18,10 @@ import java.util.Optional;
 
 /** A worker in a process of its own, which the demo can freeze. Closing it kills the process. */
 final class WorkerProcess implements AutoCloseable {
-    /** The variable with the address of the stock. The address may contain a password, which the command line would show to all users. */
+    /**
+     * The variable with the address of the stock. The address may contain a password, which the command line would show
+     * to all users.
+     */
     private static final String ADDRESS = "HOLDFAST_DEMO_STOCK";
 
     private final Process process;
@@ -61,7 +64,10 @@ final class WorkerProcess implements AutoCloseable {
         }
     }
 
-    /** Stops all threads. One thread receives the signal, and the others run on until then; so this waits until the process is stopped. */
+    /**
+     * Stops all threads. One thread receives the signal, and the others run on until then; so this waits until the
+     * process is stopped.
+     */
     void freeze() throws InterruptedException {
         run("kill -STOP $0 && until ps -o stat= -p $0 | grep -q ^T; do kill -0 $0 || exit; sleep 0.01; done");
     }
@@ -95,7 +101,8 @@ final class WorkerProcess implements AutoCloseable {
     }
 
     /**
-     * The worker itself. It acquires the lock, looks at the stock, waits for a line on stdin, sells a ticket, and releases the lock, as an application does that checks its lock before it writes.
+     * The worker itself. It acquires the lock, looks at the stock, waits for a line on stdin, sells a ticket, and
+     * releases the lock, as an application does that checks its lock before it writes.
      *
      * <p>It prints {@code held TOKEN}, {@code looked AMOUNT HELD}, then {@code sold} or {@code refused REASON}.
      *

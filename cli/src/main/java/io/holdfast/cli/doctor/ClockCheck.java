@@ -66,7 +66,10 @@ final class ClockCheck {
                 .flatMap(it -> it.health().clock());
     }
 
-    /** {@return how much faster or slower the clock of a node runs; empty if the difference may be within the limit and the error of the readings} */
+    /**
+     * {@return how much faster or slower the clock of a node runs; empty if the difference may be within the limit and
+     * the error of the readings}
+     */
     static Optional<String> drift(NodeClock earlier, NodeClock later) {
         double local = later.localNanos() - earlier.localNanos();
         double node = later.nodeNanos() - earlier.nodeNanos();

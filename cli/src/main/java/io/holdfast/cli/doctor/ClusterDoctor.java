@@ -33,7 +33,8 @@ final class ClusterDoctor {
      * Prepares to check a cluster.
      *
      * @param client a client of the cluster; the caller closes it
-     * @param options the connection options for the commands that are shown, after a space, such as {@code  --endpoints host:port}
+     * @param options the connection options for the commands that are shown, after a space, such as {@code --endpoints
+     *     host:port}
      * @param isLocal whether 'holdfast up' has started the cluster on this machine
      * @param ownCertificateExpires when the certificate of this client expires, if it has one
      */

@@ -37,7 +37,10 @@ public final class ClusterProblems {
                 .toList();
     }
 
-    /** {@return whether the cluster has a majority, and which nodes to start; empty if all nodes answer and there is a leader} */
+    /**
+     * {@return whether the cluster has a majority, and which nodes to start; empty if all nodes answer and there is a
+     * leader}
+     */
     static String majority(ClusterStatus status) {
         List<Node> silent =
                 status.nodes().stream().filter(node -> !node.isReachable()).toList();

@@ -39,7 +39,8 @@ final class MachineDoctor {
     }
 
     /**
-     * Makes all checks, which take a second or two. Writes a small file to the data folder or its parent, and deletes it.
+     * Makes all checks, which take a second or two. Writes a small file to the data folder or its parent, and deletes
+     * it.
      *
      * @param file the configuration of the node
      */
@@ -97,7 +98,9 @@ final class MachineDoctor {
                 : Finding.problem("jdk", found + "; a node needs Java " + OLDEST_JAVA + " or newer");
     }
 
-    /** Checks the connections to the other members. Before the first start none of them answers, which is no problem. */
+    /**
+     * Checks the connections to the other members. Before the first start none of them answers, which is no problem.
+     */
     private static Finding members(ServerConfig config) {
         List<String> problems = new ArrayList<>();
         List<MemberConfig> others = config.members().stream()

@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * Shows a text that changes on the whole terminal, until the user presses q.
  *
- * <p>Uses the alternate screen, so that the earlier output is there again at the end. The end of the process, such as after Ctrl-C, also restores the terminal.
+ * <p>Uses the alternate screen, so that the earlier output is there again at the end. The end of the process, such as
+ * after Ctrl-C, also restores the terminal.
  */
 final class Terminal implements AutoCloseable {
     /** The size of an output that is not a terminal. */

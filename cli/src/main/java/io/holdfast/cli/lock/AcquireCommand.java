@@ -83,7 +83,10 @@ public final class AcquireCommand extends TokenCommand {
         };
     }
 
-    /** {@return the lock that this owner holds already, renewed; empty without --or-renew, or if the owner holds it in another mode} */
+    /**
+     * {@return the lock that this owner holds already, renewed; empty without --or-renew, or if the owner holds it in
+     * another mode}
+     */
     private Optional<Grant> renewed(HoldfastClient client, LockRequest request, Acquisition.NotGranted no)
             throws InterruptedException {
         boolean isOwn = no.reason() == Acquisition.Reason.OWNER_BUSY;

@@ -109,7 +109,8 @@ public final class ElectCommand implements Callable<Integer> {
     /**
      * Leads until the lease is lost, or is being revoked.
      *
-     * @throws InterruptedException if the process is stopped; the lock is released then, so that another client can lead at once
+     * @throws InterruptedException if the process is stopped; the lock is released then, so that another client can
+     *     lead at once
      */
     private CommandFailure lead(HoldfastClient client, Grant grant) throws InterruptedException {
         CompletableFuture<String> lost = new CompletableFuture<>();

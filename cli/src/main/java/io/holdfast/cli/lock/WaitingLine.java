@@ -26,7 +26,10 @@ final class WaitingLine {
         }
     }
 
-    /** {@return the answer, with the present holder added if the wait timed out; the cluster does not name the holder then} */
+    /**
+     * {@return the answer, with the present holder added if the wait timed out; the cluster does not name the holder
+     * then}
+     */
     Acquisition.NotGranted withHolder(HoldfastClient client, Acquisition.NotGranted no) throws InterruptedException {
         Holder before = last;
         if (no.reason() != Acquisition.Reason.TIMED_OUT || no.holder().isPresent() || before == null) {

@@ -19,7 +19,9 @@ public final class Arguments {
     /**
      * Rejects arguments that are not UTF-8.
      *
-     * <p>Java has decoded the arguments already and put a replacement character where that failed. Such a name would reach the cluster as another name. The user may also have typed a replacement character; the original bytes tell which it is.
+     * <p>Java has decoded the arguments already and put a replacement character where that failed. Such a name would
+     * reach the cluster as another name. The user may also have typed a replacement character; the original bytes tell
+     * which it is.
      */
     public static void requireUtf8(String... arguments) {
         Optional<String> suspicious =

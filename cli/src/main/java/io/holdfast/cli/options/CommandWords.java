@@ -8,7 +8,10 @@ import picocli.CommandLine.IParameterConsumer;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Makes all words from CMD on part of the command of {@code run} and {@code elect}, including options, as {@code env} and {@code timeout} do. */
+/**
+ * Makes all words from CMD on part of the command of {@code run} and {@code elect}, including options, as {@code env}
+ * and {@code timeout} do.
+ */
 public final class CommandWords implements IParameterConsumer {
     @Override
     @SuppressWarnings("JdkObsolete") // picocli's signature

@@ -40,7 +40,8 @@ public final class NameConverter implements ITypeConverter<String> {
     }
 
     /**
-     * Rejects an invisible character inside the name of a new lock or owner, because users could not type that name again.
+     * Rejects an invisible character inside the name of a new lock or owner, because users could not type that name
+     * again.
      *
      * @param field the option or argument, such as {@code --owner}
      */

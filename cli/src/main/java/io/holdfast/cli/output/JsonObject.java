@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A result as one line of JSON, with its fields in the order in which they were added.
  *
- * <p>A {@code long} becomes a string, because a JavaScript number cannot hold a fencing token. A {@link Duration} becomes a number of milliseconds.
+ * <p>A {@code long} becomes a string, because a JavaScript number cannot hold a fencing token. A {@link Duration}
+ * becomes a number of milliseconds.
  */
 public final class JsonObject {
     private final Map<String, @Nullable Object> fields = new LinkedHashMap<>();

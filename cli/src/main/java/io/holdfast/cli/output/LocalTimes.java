@@ -31,7 +31,8 @@ public final class LocalTimes {
     }
 
     /**
-     * Reads {@code 02:10}, {@code 2026-12-19 02:10}, {@code 2026-12-19T02:10:00+01:00} and the like. Without an offset, this is local time. Without a date, it is the last time that clocks showed this time of day.
+     * Reads {@code 02:10}, {@code 2026-12-19 02:10}, {@code 2026-12-19T02:10:00+01:00} and the like. Without an offset,
+     * this is local time. Without a date, it is the last time that clocks showed this time of day.
      *
      * @param text the text that the user typed
      * @param now the present time, in the local time zone

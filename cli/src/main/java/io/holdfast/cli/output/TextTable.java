@@ -59,7 +59,10 @@ public final class TextTable {
         return shown.append('…').toString();
     }
 
-    /** {@return how many columns of a terminal a text takes: two for an emoji or an East Asian character, none for a combining mark} */
+    /**
+     * {@return how many columns of a terminal a text takes: two for an emoji or an East Asian character, none for a
+     * combining mark}
+     */
     public static int width(String text) {
         return text.codePoints().map(TextTable::width).sum();
     }

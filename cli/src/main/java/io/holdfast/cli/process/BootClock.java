@@ -7,7 +7,8 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * The time since the machine was booted, including the time for which it was suspended. {@link System#nanoTime()} does not include that time, but a lease continues to run.
+ * The time since the machine was booted, including the time for which it was suspended. {@link System#nanoTime()} does
+ * not include that time, but a lease continues to run.
  *
  * <p>Without {@code /proc/uptime}, this is the monotonic clock. Used by one thread.
  */
@@ -54,7 +55,8 @@ final class BootClock {
     }
 
     /**
-     * Converts a time of the monotonic clock. The result is never too late: it does not include a suspend that came after {@code since}.
+     * Converts a time of the monotonic clock. The result is never too late: it does not include a suspend that came
+     * after {@code since}.
      *
      * @param moment a value of {@link System#nanoTime()}
      * @param since the value from which {@code moment} was calculated

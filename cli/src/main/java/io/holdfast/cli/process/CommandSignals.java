@@ -3,7 +3,10 @@ package io.holdfast.cli.process;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** Passes the signals of this process to a {@link Supervisor}. While this process still waits for the lock, a signal that stops a process ends the wait. */
+/**
+ * Passes the signals of this process to a {@link Supervisor}. While this process still waits for the lock, a signal
+ * that stops a process ends the wait.
+ */
 public final class CommandSignals {
     private final Supervisor supervisor;
 

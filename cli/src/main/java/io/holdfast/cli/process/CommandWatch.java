@@ -97,7 +97,10 @@ final class CommandWatch implements AutoCloseable {
         }
     }
 
-    /** Tells the warden about the lease and the command. The lease comes first, because the command starts when the warden knows its pid. */
+    /**
+     * Tells the warden about the lease and the command. The lease comes first, because the command starts when the
+     * warden knows its pid.
+     */
     private void instructWarden() {
         if (order.onLost() == OnLost.WARN) {
             warden.ignoreLease();

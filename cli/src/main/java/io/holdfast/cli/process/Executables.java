@@ -21,7 +21,9 @@ public final class Executables {
      */
     public record Problem(int exitCode, String message) {}
 
-    /** {@return the program that a command names: a path, or the first executable file with that name in {@code PATH}} */
+    /**
+     * {@return the program that a command names: a path, or the first executable file with that name in {@code PATH}}
+     */
     public static Optional<Path> find(String command) {
         return candidates(command)
                 .filter(path -> Files.isRegularFile(path) && Files.isExecutable(path))
@@ -40,7 +42,10 @@ public final class Executables {
         return Optional.of(new Problem(126, command + (isFolder ? ": is a folder" : ": not executable")));
     }
 
-    /** {@return the command prefix that starts a new session and process group; empty if this machine has no such program} */
+    /**
+     * {@return the command prefix that starts a new session and process group; empty if this machine has no such
+     * program}
+     */
     public static Optional<List<String>> ownSession() {
         return find("setsid")
                 .map(setsid -> List.of(setsid.toString()))

@@ -17,7 +17,8 @@ public final class GracefulStop {
     }
 
     /**
-     * Does work on this thread. If the process is told to stop meanwhile, this thread is interrupted, and the process waits for the work to end, up to 30 s.
+     * Does work on this thread. If the process is told to stop meanwhile, this thread is interrupted, and the process
+     * waits for the work to end, up to 30 s.
      *
      * @throws InterruptedException if the work was interrupted, also if it reported that with another exception
      */

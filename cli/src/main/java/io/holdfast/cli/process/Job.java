@@ -9,9 +9,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntConsumer;
 
-/** A running command. It leads a session of its own, whose id is its pid, unless it needs the terminal of this session. */
+/**
+ * A running command. It leads a session of its own, whose id is its pid, unless it needs the terminal of this session.
+ */
 final class Job {
-    /** Waits until the warden knows the pid, and then becomes the command. So the command never runs without its warden. */
+    /**
+     * Waits until the warden knows the pid, and then becomes the command. So the command never runs without its warden.
+     */
     private static final String WAIT_AT_GATE = "read -r go <\"$0\" && exec \"$@\"";
 
     private final ProcessHandle process;

@@ -17,7 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shell that has started this JVM for {@code run} or {@code elect}. It also starts the command of the user, which so inherits what a JVM cannot pass on: environment, open files, limits, ignored signals and terminal.
+ * The shell that has started this JVM for {@code run} or {@code elect}. It also starts the command of the user, which
+ * so inherits what a JVM cannot pass on: environment, open files, limits, ignored signals and terminal.
  *
  * <p>The script {@code supervisor.sh} is the other side. Its first comment describes the protocol.
  */
@@ -42,7 +43,9 @@ public final class ParentShell {
         reader.start();
     }
 
-    /** {@return the connection to the shell, which the first call opens; empty if no such shell has started this JVM} */
+    /**
+     * {@return the connection to the shell, which the first call opens; empty if no such shell has started this JVM}
+     */
     public static synchronized Optional<ParentShell> current() {
         String folder = System.getProperty(FOLDER_PROPERTY);
         if (current == null && folder != null) {

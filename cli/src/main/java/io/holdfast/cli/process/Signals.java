@@ -11,7 +11,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles signals that this process receives.
  *
- * <p>This uses {@code sun.misc.Signal}, because Java has no other way. It uses reflection, because javac reports each direct use with a warning that cannot be suppressed. SIGQUIT is not available: the JVM prints its threads then. So the launcher passes SIGQUIT to the command.
+ * <p>This uses {@code sun.misc.Signal}, because Java has no other way. It uses reflection, because javac reports each
+ * direct use with a warning that cannot be suppressed. SIGQUIT is not available: the JVM prints its threads then. So
+ * the launcher passes SIGQUIT to the command.
  */
 public final class Signals {
     /** The signals that a supervisor passes to the command. */
@@ -22,7 +24,8 @@ public final class Signals {
     private Signals() {}
 
     /**
-     * Handles signals, instead of their usual effect. A signal that the process ignores, as under {@code nohup}, is still ignored.
+     * Handles signals, instead of their usual effect. A signal that the process ignores, as under {@code nohup}, is
+     * still ignored.
      *
      * @param names such as TERM
      * @param handler gets the name, on a thread of the JVM

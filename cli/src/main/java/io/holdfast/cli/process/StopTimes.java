@@ -3,9 +3,11 @@ package io.holdfast.cli.process;
 import java.time.Duration;
 
 /**
- * When a command is stopped and killed if its lease cannot be renewed. All times are before the deadline, so that the command has ended before another client can get the lock.
+ * When a command is stopped and killed if its lease cannot be renewed. All times are before the deadline, so that the
+ * command has ended before another client can get the lock.
  *
- * <p>Times are in ns of the {@link BootClock}. The warden acts a little later than the holdfast process, in case that process is frozen.
+ * <p>Times are in ns of the {@link BootClock}. The warden acts a little later than the holdfast process, in case that
+ * process is frozen.
  *
  * @param termAt when the command gets SIGTERM
  * @param wardenTermAt when the warden sends SIGTERM
@@ -32,7 +34,9 @@ record StopTimes(long termAt, long wardenTermAt, long killAt, long wardenKillAt,
         return Duration.ofNanos(clamp(ttl.dividedBy(10), GRACE_MIN, GRACE_MAX));
     }
 
-    /** {@return the longest grace; it leaves time for two renewals, the first of which is sent after a third of the TTL} */
+    /**
+     * {@return the longest grace; it leaves time for two renewals, the first of which is sent after a third of the TTL}
+     */
     static Duration longestGrace(Duration ttl) {
         return ttl.dividedBy(3);
     }

@@ -12,7 +12,8 @@ import java.util.function.Consumer;
 /**
  * Runs a command under a lease, and stops all its processes before another client can get the lock.
  *
- * <p>The thread that calls {@link #run} does the work. Other threads report events with {@link #renewed}, {@link #lost} and {@link #signalled}. A {@link Warden} stops the command if this process dies or is frozen.
+ * <p>The thread that calls {@link #run} does the work. Other threads report events with {@link #renewed}, {@link #lost}
+ * and {@link #signalled}. A {@link Warden} stops the command if this process dies or is frozen.
  */
 public final class Supervisor implements AutoCloseable {
     private final String lock;
@@ -154,7 +155,10 @@ public final class Supervisor implements AutoCloseable {
         events.add(new Event.Lost(reason));
     }
 
-    /** Reports that this process received a signal, such as TERM. A running command gets the signal, too. A signal that stops a process prevents the start of the command. */
+    /**
+     * Reports that this process received a signal, such as TERM. A running command gets the signal, too. A signal that
+     * stops a process prevents the start of the command.
+     */
     public void signalled(String name) {
         events.add(new Event.Signalled(name));
     }

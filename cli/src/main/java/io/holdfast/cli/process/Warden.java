@@ -18,7 +18,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A second process that stops a command and its whole session if this process dies or is frozen. It also sends signals to process groups, which Java cannot do. The head of {@code warden.sh} describes the protocol.
+ * A second process that stops a command and its whole session if this process dies or is frozen. It also sends signals
+ * to process groups, which Java cannot do. The head of {@code warden.sh} describes the protocol.
  *
  * <p>Used by one thread. If the warden was killed, orders have no effect; {@link #isAlive} tells.
  */
@@ -81,7 +82,10 @@ final class Warden implements AutoCloseable {
                 .orElseThrow(() -> new IOException("no setsid (util-linux) and no perl in PATH"));
     }
 
-    /** {@return the pipe at which a command waits until the warden knows its pid; it starts when it has read a line from it} */
+    /**
+     * {@return the pipe at which a command waits until the warden knows its pid; it starts when it has read a line from
+     * it}
+     */
     Path gate() {
         return gate;
     }
@@ -135,7 +139,10 @@ final class Warden implements AutoCloseable {
         return await("swept", grace.plus(START_TIMEOUT)).map(answer -> Integer.parseInt(answer.substring(6)));
     }
 
-    /** {@return whether the warden has stopped the command because the lease was not renewed in time; certain only after a {@link #sweep}} */
+    /**
+     * {@return whether the warden has stopped the command because the lease was not renewed in time; certain only after
+     * a {@link #sweep}}
+     */
     boolean hasExpired() {
         return expired;
     }
@@ -145,7 +152,10 @@ final class Warden implements AutoCloseable {
         order("done");
     }
 
-    /** Closes the connection to the warden. Unless it was {@linkplain #dismiss dismissed}, it stops the command, as if this process had died. */
+    /**
+     * Closes the connection to the warden. Unless it was {@linkplain #dismiss dismissed}, it stops the command, as if
+     * this process had died.
+     */
     @Override
     public void close() {
         try {

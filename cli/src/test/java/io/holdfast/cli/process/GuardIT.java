@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Tests what happens to a command when its supervisor, a separate process here, is killed, frozen or receives signals. */
+/**
+ * Tests what happens to a command when its supervisor, a separate process here, is killed, frozen or receives signals.
+ */
 @Isolated("measures when a command ends")
 @Timeout(120)
 final class GuardIT {
@@ -135,7 +137,10 @@ final class GuardIT {
         assertThat(supervisor.exitValue()).isEqualTo(77);
     }
 
-    /** {@return whether the parent process ignores the signal, as a shell does for background jobs; then no child can catch it} */
+    /**
+     * {@return whether the parent process ignores the signal, as a shell does for background jobs; then no child can
+     * catch it}
+     */
     private static boolean isIgnored(String signal) throws Exception {
         String probe = "trap 'exit 7' " + signal + "; kill -s " + signal + " $$; exit 3";
         return new ProcessBuilder("sh", "-c", probe).start().waitFor() != 7;

@@ -15,7 +15,10 @@ final class Heartbeat {
     private static final String BEAT = "trap '' TERM INT HUP; exec 9<> <(:); "
             + "while :; do read -r up rest </proc/uptime; echo $up >> $0; read -r -t 0.01 -u 9 line; done";
 
-    /** The command, a child of it, a child in a group of its own, and a child in a session of its own. Needs bash; $0 names a file beside which they write. */
+    /**
+     * The command, a child of it, a child in a group of its own, and a child in a session of its own. Needs bash; $0
+     * names a file beside which they write.
+     */
     static final String FAMILY = "trap '' TERM INT HUP; cd ${0%/*}; echo $$ > leader; beat=" + quoted(BEAT) + "; "
             + "bash -c \"$beat\" child.beat & timeout 1000 bash -c \"$beat\" group.beat & "
             + "setsid bash -c \"$beat\" session.beat & bash -c \"$beat\" leader.beat";

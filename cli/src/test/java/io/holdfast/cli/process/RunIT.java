@@ -34,7 +34,10 @@ final class RunIT {
     private static final String LAUNCHER =
             Path.of("..", "holdfast").toAbsolutePath().normalize().toString();
 
-    /** Prints what a process inherits. The shell reads its signal masks itself, because it changes them while it starts a process. */
+    /**
+     * Prints what a process inherits. The shell reads its signal masks itself, because it changes them while it starts
+     * a process.
+     */
     private static final String INHERITED = """
             while read -r name mask; do case $name in SigIgn: | SigBlk:) echo "$name $mask" ;; esac; done </proc/$$/status
             ulimit -Sa; umask; pwd

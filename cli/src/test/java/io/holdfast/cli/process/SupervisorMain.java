@@ -8,7 +8,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
-/** {@code holdfast run} without a store, for tests that kill or freeze it: FOLDER TTL_MILLIS RENEWALS CMD…. Renews at a third of the TTL, and writes each deadline, in seconds since boot, to FOLDER/deadline. */
+/**
+ * {@code holdfast run} without a store, for tests that kill or freeze it: FOLDER TTL_MILLIS RENEWALS CMD…. Renews at a
+ * third of the TTL, and writes each deadline, in seconds since boot, to FOLDER/deadline.
+ */
 final class SupervisorMain {
     private SupervisorMain() {}
 

@@ -6,15 +6,21 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** What a node offers for one connection of a door. Only the thread of the connection may call it, except where stated. */
+/**
+ * What a node offers for one connection of a door. Only the thread of the connection may call it, except where stated.
+ */
 public interface DoorClient {
     /** {@return the account for the buffers of this connection} */
     ConnectionLimits limits();
 
-    /** {@return whether the node knows the current permissions} Until then, a door refuses everything (invariant I9). */
+    /**
+     * {@return whether the node knows the current permissions} Until then, a door refuses everything (invariant I9).
+     */
     boolean knowsPermissions();
 
-    /** {@return whether the node has been up to date since its start, so that the messages that it publishes are new} */
+    /**
+     * {@return whether the node has been up to date since its start, so that the messages that it publishes are new}
+     */
     boolean hasCaughtUp();
 
     /** {@return whether the cluster has no access tokens and requires none} */

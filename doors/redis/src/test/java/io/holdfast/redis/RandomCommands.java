@@ -9,10 +9,14 @@ import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Makes random commands on a few keys, with scripts of real lock libraries among them. The same seed gives the same commands. */
+/**
+ * Makes random commands on a few keys, with scripts of real lock libraries among them. The same seed gives the same
+ * commands.
+ */
 final class RandomCommands {
     /**
-     * Commands with placeholders: K key, V value or member, N small number, T lifetime in ms, F score, B bound of scores, O name of an option.
+     * Commands with placeholders: K key, V value or member, N small number, T lifetime in ms, F score, B bound of
+     * scores, O name of an option.
      */
     private static final List<String> TEMPLATES = """
             set K V

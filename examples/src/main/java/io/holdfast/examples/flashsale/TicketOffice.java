@@ -54,7 +54,10 @@ public final class TicketOffice {
         }
     }
 
-    /** {@return whether the ticket is free}. Earlier holders of the lock cannot write any more, so the result is valid until this holder writes. */
+    /**
+     * {@return whether the ticket is free}. Earlier holders of the lock cannot write any more, so the result is valid
+     * until this holder writes.
+     */
     private boolean isFree(int ticket, long token) throws SQLException {
         try (Connection connection = database.getConnection()) {
             RESERVATION.claim(connection, token, ticket).orElseThrow();

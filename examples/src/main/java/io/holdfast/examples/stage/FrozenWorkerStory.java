@@ -5,7 +5,8 @@ import io.holdfast.cli.demo.Stock;
 import java.time.Duration;
 
 /**
- * The frozen worker of {@code holdfast demo}, with the stock in PostgreSQL, and with leaders that are killed while the worker is frozen.
+ * The frozen worker of {@code holdfast demo}, with the stock in PostgreSQL, and with leaders that are killed while the
+ * worker is frozen.
  *
  * @param lease the lease time of the workers
  * @param pause the shortest time for which the worker is frozen

@@ -17,7 +17,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A payment gateway that books each charge that it receives, even twice. Only its {@link FencingFilter} refuses requests. */
+/**
+ * A payment gateway that books each charge that it receives, even twice. Only its {@link FencingFilter} refuses
+ * requests.
+ */
 final class Gateway implements AutoCloseable {
     private static final int BANK_MILLIS = 100;
     private static final int OK = 200;

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Records each grant that the cluster reports, independently of the output of the programs. Written by one thread, read by any. */
+/**
+ * Records each grant that the cluster reports, independently of the output of the programs. Written by one thread, read
+ * by any.
+ */
 final class GrantLog implements WatchListener {
     private final Set<String> lost = new HashSet<>(); // used only by the thread that writes
     private final ConcurrentLinkedQueue<Granted> all = new ConcurrentLinkedQueue<>();
@@ -43,7 +46,9 @@ final class GrantLog implements WatchListener {
         return all.stream().filter(it -> it.name().startsWith(prefix)).count();
     }
 
-    /** {@return the grants after the lease of the last holder had expired, of locks whose names begin with this text} */
+    /**
+     * {@return the grants after the lease of the last holder had expired, of locks whose names begin with this text}
+     */
     List<Granted> takeovers(String prefix) {
         return all.stream()
                 .filter(it -> it.isTakeover() && it.name().startsWith(prefix))

@@ -136,7 +136,9 @@ public final class Stage implements AutoCloseable {
         return standstill;
     }
 
-    /** Freezes a process for a time, as a long garbage collection does. The time during which no lease expires is added. */
+    /**
+     * Freezes a process for a time, as a long garbage collection does. The time during which no lease expires is added.
+     */
     void freeze(ProgramProcess program, Duration pause, Runnable meanwhile) throws InterruptedException {
         Duration before = standstill;
         long frozen = System.nanoTime();

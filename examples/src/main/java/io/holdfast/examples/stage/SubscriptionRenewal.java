@@ -10,7 +10,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
 /**
- * Several messages order the renewal of each subscription, and several workers handle them at the same time. Workers are killed at random times, and one is frozen until its leases have expired.
+ * Several messages order the renewal of each subscription, and several workers handle them at the same time. Workers
+ * are killed at random times, and one is frozen until its leases have expired.
  *
  * @param subscriptions the number of subscriptions
  * @param workers the number of processes

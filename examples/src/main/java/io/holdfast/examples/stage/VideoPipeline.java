@@ -11,7 +11,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 
 /**
- * Many workers render videos that take 30 s to 15 min each. One render in ten hangs just before its end, and some processes are killed.
+ * Many workers render videos that take 30 s to 15 min each. One render in ten hangs just before its end, and some
+ * processes are killed.
  *
  * @param videos the number of videos
  * @param processes the number of processes; one of them is killed in each batch, and another one replaces it

@@ -19,7 +19,10 @@ final class PaymentGateway {
         this.address = address;
     }
 
-    /** {@return whether an invoice is charged}. The service refuses older tokens from now on, so the result is valid until this client charges. */
+    /**
+     * {@return whether an invoice is charged}. The service refuses older tokens from now on, so the result is valid
+     * until this client charges.
+     */
     boolean isCharged(String invoice, long token) throws IOException, InterruptedException {
         return send(request(invoice, token).GET()) == FOUND;
     }

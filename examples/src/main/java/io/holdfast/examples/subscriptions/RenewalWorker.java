@@ -19,7 +19,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import javax.sql.DataSource;
 
-/** Charges subscribers for another month. Each is charged once, even if several workers get several messages about it. */
+/**
+ * Charges subscribers for another month. Each is charged once, even if several workers get several messages about it.
+ */
 public final class RenewalWorker {
     private static final int THREADS = 5;
 

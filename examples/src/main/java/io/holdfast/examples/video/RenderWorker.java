@@ -22,7 +22,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import javax.sql.DataSource;
 
-/** Renders videos from a queue in the database. If a render hangs, another worker renders the video, and the database refuses the late result. */
+/**
+ * Renders videos from a queue in the database. If a render hangs, another worker renders the video, and the database
+ * refuses the late result.
+ */
 public final class RenderWorker {
     private static final FencedUpdate RENDER =
             FencedUpdate.of("renders").set("file = ?").where("video_id = ?");

@@ -11,9 +11,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Copies the examples of the documentation from source files that the build compiles and runs. {@code build-tools/doc-examples} starts it.
+ * Copies the examples of the documentation from source files that the build compiles and runs.
+ * {@code build-tools/doc-examples} starts it.
  *
- * <p>An example is a fenced block after a line {@code <!-- source: FILE -->} or {@code <!-- source: FILE#NAME -->}. The first takes the whole file, a Java file without its package declaration. The second takes the lines between {@code // docs:begin NAME} and {@code // docs:end}. Uses the JDK only, so that it runs without a build.
+ * <p>An example is a fenced block after a line {@code <!-- source: FILE -->} or {@code <!-- source: FILE#NAME -->}. The
+ * first takes the whole file, a Java file without its package declaration. The second takes the lines between {@code //
+ * docs:begin NAME} and {@code // docs:end}. Uses the JDK only, so that it runs without a build.
  */
 final class DocExamples {
     private static final Pattern MARKER = Pattern.compile("<!-- source: ([^#\\s]+)(?:#(\\S+))? -->");

@@ -27,10 +27,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Locks the jobs of ShedLock in a Holdfast cluster. Thread safe.
  *
- * <p>{@code lockAtMostFor} is the lease of the lock, and {@code lockAtLeastFor} is a second lease that starts when the job ends earlier. The cluster measures both. The wall clocks of the hosts have no influence.
+ * <p>{@code lockAtMostFor} is the lease of the lock, and {@code lockAtLeastFor} is a second lease that starts when the
+ * job ends earlier. The cluster measures both. The wall clocks of the hosts have no influence.
  *
- * <p>If no node answers, the job is skipped, and the provider logs a warning. If the lock of a running job
- * is revoked, the provider notices that within 3 s and interrupts the thread of the job.
+ * <p>If no node answers, the job is skipped, and the provider logs a warning. If the lock of a running job is revoked,
+ * the provider notices that within 3 s and interrupts the thread of the job.
  */
 public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HoldfastLockProvider.class);
@@ -135,7 +136,10 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
         }
     }
 
-    /** Releases a lock that may have been granted without an answer. Otherwise the job would be skipped until its lease expires. */
+    /**
+     * Releases a lock that may have been granted without an answer. Otherwise the job would be skipped until its lease
+     * expires.
+     */
     private void releaseUnanswered(String name) throws InterruptedException {
         Owner owner = unanswered.get(name);
         if (owner != null) {

@@ -29,7 +29,10 @@ import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/** Creates the client and what the libraries on the class path can use of it. Each bean can be replaced by one of the application. */
+/**
+ * Creates the client and what the libraries on the class path can use of it. Each bean can be replaced by one of the
+ * application.
+ */
 @AutoConfiguration(
         afterName = "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration")
 @EnableConfigurationProperties(HoldfastProperties.class)
@@ -110,7 +113,10 @@ public final class HoldfastAutoConfiguration {
             return new HoldfastLockRegistry(client, properties.registry().ttl(), RenewalTerms.PLAIN);
         }
 
-        /** Interrupts a leader that loses its lock, so that it resigns before there can be another one. Not for other beans. */
+        /**
+         * Interrupts a leader that loses its lock, so that it resigns before there can be another one. Not for other
+         * beans.
+         */
         @Bean(defaultCandidate = false)
         @ConditionalOnProperty("holdfast.leader.role")
         HoldfastLockRegistry holdfastLeaderLocks(HoldfastClient client, HoldfastProperties properties) {

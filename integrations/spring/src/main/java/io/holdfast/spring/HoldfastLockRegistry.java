@@ -20,7 +20,8 @@ import org.springframework.integration.support.locks.RenewableLockRegistry;
 /**
  * The locks of a Holdfast cluster as a lock registry of Spring Integration. Thread safe.
  *
- * <p>The key of a lock is its name in the cluster. The client renews a lock until it is unlocked, so a renewal task is not needed.
+ * <p>The key of a lock is its name in the cluster. The client renews a lock until it is unlocked, so a renewal task is
+ * not needed.
  */
 public final class HoldfastLockRegistry implements RenewableLockRegistry<HoldfastRegistryLock>, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HoldfastLockRegistry.class);
@@ -46,7 +47,8 @@ public final class HoldfastLockRegistry implements RenewableLockRegistry<Holdfas
      *
      * @param client the caller closes it, after this registry
      * @param ttl how long a lock stays locked after its process has died, 100 ms to 24 h
-     * @param terms until when to renew locks. With {@link RenewalTerms#interruptingHolder}, a thread that loses its lock is interrupted
+     * @param terms until when to renew locks. With {@link RenewalTerms#interruptingHolder}, a thread that loses its
+     *     lock is interrupted
      */
     public HoldfastLockRegistry(HoldfastClient client, Duration ttl, RenewalTerms terms) {
         this.client = client;
@@ -85,7 +87,8 @@ public final class HoldfastLockRegistry implements RenewableLockRegistry<Holdfas
     }
 
     /**
-     * Renews a lock with another TTL: if this process dies, the lock stays locked for that time. Never shortens the lease.
+     * Renews a lock with another TTL: if this process dies, the lock stays locked for that time. Never shortens the
+     * lease.
      *
      * @param lockKey the name of the lock, which the current thread must hold
      * @param customTtl 100 ms to 24 h
@@ -113,7 +116,9 @@ public final class HoldfastLockRegistry implements RenewableLockRegistry<Holdfas
         throw new IllegalStateException(name + " cannot be renewed, because it was lost (token " + token + ")");
     }
 
-    /** Waits until the threads of this process have unlocked their locks, 5 s at most. Then the client can be closed. */
+    /**
+     * Waits until the threads of this process have unlocked their locks, 5 s at most. Then the client can be closed.
+     */
     @Override
     public void close() {
         long end = System.nanoTime() + CLOSE_TIMEOUT.toNanos();

@@ -51,7 +51,8 @@ public record HoldfastProperties(
     /**
      * The leader election.
      *
-     * @param role the role for which this application is a candidate, and the name of its lock; without it, there is no election
+     * @param role the role for which this application is a candidate, and the name of its lock; without it, there is no
+     *     election
      */
     public record Leader(@DefaultValue("") String role) {}
 }

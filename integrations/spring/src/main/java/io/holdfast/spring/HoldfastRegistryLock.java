@@ -13,9 +13,12 @@ import java.util.function.Function;
 import org.springframework.integration.support.locks.DistributedLock;
 
 /**
- * A lock of a {@link HoldfastLockRegistry}. It behaves as a {@link HoldfastLock}: reentrant for each thread, fair, and renewed while it is held. Thread safe.
+ * A lock of a {@link HoldfastLockRegistry}. It behaves as a {@link HoldfastLock}: reentrant for each thread, fair, and
+ * renewed while it is held. Thread safe.
  *
- * <p><b>The lock can be lost while it is held</b>, for example if this process is frozen for longer than the TTL. Then {@link #check} and {@link #unlock} throw {@link HoldfastException.LeaseLost}, and {@link #lostFuture} completes. Only the {@link #token} protects a resource from a late write.
+ * <p><b>The lock can be lost while it is held</b>, for example if this process is frozen for longer than the TTL. Then
+ * {@link #check} and {@link #unlock} throw {@link HoldfastException.LeaseLost}, and {@link #lostFuture} completes. Only
+ * the {@link #token} protects a resource from a late write.
  *
  * <p>If the lock is being revoked, {@link #noticeFuture} completes, and the {@code tryLock} methods throw an
  * {@link IllegalStateException} for the thread that holds it. A leader of Spring Integration then resigns at its next
@@ -43,7 +46,8 @@ public final class HoldfastRegistryLock implements DistributedLock {
     /**
      * Waits until the current thread holds the lock.
      *
-     * @param ttl how long the lock stays locked after this process has died, 100 ms to 24 h. If the thread already holds the lock, its TTL does not change
+     * @param ttl how long the lock stays locked after this process has died, 100 ms to 24 h. If the thread already
+     *     holds the lock, its TTL does not change
      */
     @Override
     public void lock(Duration ttl) {

@@ -24,7 +24,10 @@ import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.integration.util.CheckedCallable;
 import org.springframework.integration.util.CheckedRunnable;
 
-/** What Spring Integration 7.2 promises of lock registries, in its Javadoc and on its page "Distributed Locks". The comments quote it. */
+/**
+ * What Spring Integration 7.2 promises of lock registries, in its Javadoc and on its page "Distributed Locks". The
+ * comments quote it.
+ */
 @Timeout(30)
 @SuppressWarnings("LockNotBeforeTry") // some locks are never released, as those of a process that has died
 class LockRegistryContractTest {
@@ -194,7 +197,10 @@ class LockRegistryContractTest {
                 .withCauseInstanceOf(IllegalMonitorStateException.class);
     }
 
-    /** "It will be used to periodically renew the lock to ensure that the lock does not expire while the thread is working." */
+    /**
+     * "It will be used to periodically renew the lock to ensure that the lock does not expire while the thread is
+     * working."
+     */
     @Test
     void a_lock_does_not_expire_while_the_thread_works_without_a_renewal_task() {
         registry.obtain(KEY).lock();
@@ -204,7 +210,10 @@ class LockRegistryContractTest {
         assertThat(other.obtain(KEY).tryLock()).isFalse();
     }
 
-    /** Not promised by the interface, but by the registries of Redis and JDBC: a thread notices that its lock has expired. */
+    /**
+     * Not promised by the interface, but by the registries of Redis and JDBC: a thread notices that its lock has
+     * expired.
+     */
     @Test
     void a_thread_notices_that_it_has_lost_its_lock() {
         HoldfastRegistryLock lock = registry.obtain(KEY);

@@ -9,7 +9,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Clients are served again soon after a fault has ended. If the fault leaves a majority of the nodes undisturbed, they are served soon after it has started. */
+/**
+ * Clients are served again soon after a fault has ended. If the fault leaves a majority of the nodes undisturbed, they
+ * are served soon after it has started.
+ */
 public final class Availability implements Checker {
     /** An election takes one or two seconds. So does the start of a node, and more on a busy machine. */
     private static final Duration LONGEST = Duration.ofSeconds(15);

@@ -65,7 +65,8 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
             new ClusterRule("faults-took-effect", evidence -> evidence.faults().size(), ClusterRule::withoutEffect);
 
     /**
-     * Ratis 3.3.0 writes the list of members on two threads through one temporary file. If both write at the same time, one logs an error. The file is checked at the next start.
+     * Ratis 3.3.0 writes the list of members on two threads through one temporary file. If both write at the same time,
+     * one logs an error. The file is checked at the next start.
      */
     private static final String TWO_WRITERS = "RaftStorage: Failed writing configuration";
 

@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * No late write changes the protected numbers: each write replaces the number before it, and has a greater token. If two writes replace the same number, an update was lost.
+ * No late write changes the protected numbers: each write replaces the number before it, and has a greater token. If
+ * two writes replace the same number, an update was lost.
  */
 public final class FencedWrites implements Checker {
     @Override

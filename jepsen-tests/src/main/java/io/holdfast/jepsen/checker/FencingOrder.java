@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tokens are unique in the whole store and grow in real time: a request that was sent after another grant gets a greater token. A renewal keeps the token.
+ * Tokens are unique in the whole store and grow in real time: a request that was sent after another grant gets a
+ * greater token. A renewal keeps the token.
  */
 public final class FencingOrder implements Checker {
     @Override

@@ -16,7 +16,8 @@ import java.util.function.Predicate;
 /**
  * Removes operations from a history as long as it still breaks a rule, so that a person can read the rest.
  *
- * <p>It removes only what can be removed from every correct history without breaking a rule: the end, reads and refusals, and whole holds that nothing else refers to. So the rest is a violation by itself.
+ * <p>It removes only what can be removed from every correct history without breaking a rule: the end, reads and
+ * refusals, and whole holds that nothing else refers to. So the rest is a violation by itself.
  */
 public final class HistoryShrinker {
     private final Checker checker;

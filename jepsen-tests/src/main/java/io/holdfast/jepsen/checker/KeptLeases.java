@@ -9,7 +9,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A client whose lease is renewed by the client library keeps its lock, if the cluster serves other clients and the client itself has no fault.
+ * A client whose lease is renewed by the client library keeps its lock, if the cluster serves other clients and the
+ * client itself has no fault.
  *
  * <p>This checks the {@linkplain RenewingClient clients} that do nothing else.
  */

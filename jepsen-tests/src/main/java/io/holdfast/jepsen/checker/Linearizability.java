@@ -13,9 +13,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * There is one order of all operations on a lock in which each took effect at one moment between its start and its end (Herlihy and Wing). This covers exclusive and shared locks, semaphores and elections. No lease ends before its time.
+ * There is one order of all operations on a lock in which each took effect at one moment between its start and its end
+ * (Herlihy and Wing). This covers exclusive and shared locks, semaphores and elections. No lease ends before its time.
  *
- * <p>It is enough to check each lock by itself: a history is linearizable if it is linearizable for each object. A call without an answer may have taken effect at any time, or never.
+ * <p>It is enough to check each lock by itself: a history is linearizable if it is linearizable for each object. A call
+ * without an answer may have taken effect at any time, or never.
  */
 public final class Linearizability implements Checker {
     private static final int MOST_SHOWN = 12;

@@ -7,7 +7,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** In log order, each grant has a greater token than the one before, and the token contains the log index of the grant. An exclusive lock has only one holder. */
+/**
+ * In log order, each grant has a greater token than the one before, and the token contains the log index of the grant.
+ * An exclusive lock has only one holder.
+ */
 final class LogOrder implements Checker {
     private static final long TOKENS_PER_ENTRY = 65_536;
 

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A lease that was not released lasts for its full TTL after the request that granted or renewed it was sent. Until then, no other client is granted the lock, and no renewal or release is refused.
+ * A lease that was not released lasts for its full TTL after the request that granted or renewed it was sent. Until
+ * then, no other client is granted the lock, and no renewal or release is refused.
  */
 public final class NoEarlyExpiry implements Checker {
     @Override
@@ -69,7 +70,10 @@ public final class NoEarlyExpiry implements Checker {
                         problems.add("ended too early: " + holding.grant().brief() + ", according to " + call.brief()));
     }
 
-    /** The first release, unless another one was sent at the same time, for example by an operator: that one may have arrived before. */
+    /**
+     * The first release, unless another one was sent at the same time, for example by an operator: that one may have
+     * arrived before.
+     */
     private static Stream<Operation> loneEnding(RecordedHold holding) {
         List<Operation> endings = holding.endings();
         return endings.stream()
@@ -78,7 +82,8 @@ public final class NoEarlyExpiry implements Checker {
     }
 
     /**
-     * The earliest time at which the store may end the hold. All renewals count, also those that were answered late: only a hold that still exists can be renewed.
+     * The earliest time at which the store may end the hold. All renewals count, also those that were answered late:
+     * only a hold that still exists can be renewed.
      */
     private static long earliestEnd(RecordedHold holding) {
         return holding.extensions().stream()

@@ -12,9 +12,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Searches for an order of steps that is possible with a correct lock, and in which no step comes after one that started only after its end.
+ * Searches for an order of steps that is possible with a correct lock, and in which no step comes after one that
+ * started only after its end.
  *
- * <p>This is the algorithm of Wing and Gong (Testing and Verifying Concurrent Objects, 1993) with the improvement of Lowe (Testing for Linearizability, 2017): a state that was reached by the same steps in another order is not visited again. A step that changes nothing is taken as soon as it is possible.
+ * <p>This is the algorithm of Wing and Gong (Testing and Verifying Concurrent Objects, 1993) with the improvement of
+ * Lowe (Testing for Linearizability, 2017): a state that was reached by the same steps in another order is not visited
+ * again. A step that changes nothing is taken as soon as it is possible.
  */
 final class Search {
     /** Enough for any history of real clients. A correct history usually needs about one state per step. */
@@ -116,7 +119,10 @@ final class Search {
         }
     }
 
-    /** Takes all steps that are possible and change nothing, skips those that are no longer possible, and finds the next ones. */
+    /**
+     * Takes all steps that are possible and change nothing, skips those that are no longer possible, and finds the next
+     * ones.
+     */
     private Frame enter(Table table, List<Integer> takenHere) {
         boolean hasMoved = true;
         List<Integer> open = List.of();

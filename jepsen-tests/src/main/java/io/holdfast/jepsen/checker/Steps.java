@@ -69,7 +69,10 @@ final class Steps {
         }
     }
 
-    /** A client that is paused while it waits may be granted the lock and lose it again. Then it only sees that its wait is over. */
+    /**
+     * A client that is paused while it waits may be granted the lock and lose it again. Then it only sees that its wait
+     * is over.
+     */
     private boolean mayHaveMissedGrant(Operation operation) {
         return operation.note().equals("TIMED_OUT")
                 && operation.completedNanos() - operation.invokedNanos() > shortestTtlNanos;

@@ -13,13 +13,17 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * When a lease expires while other clients wait, the next one gets the lock soon. This is checked only if there was no fault and no time without service in between, because lease time stops without a leader.
+ * When a lease expires while other clients wait, the next one gets the lock soon. This is checked only if there was no
+ * fault and no time without service in between, because lease time stops without a leader.
  */
 final class TimelyExpiry implements Checker {
     /** The guarantee is 50 ms and one commit after the TTL. */
     private static final Duration LATEST = Duration.ofSeconds(1);
 
-    /** On a busy machine, the grants of other clients take long, too. An expired lock needs the time of several: for the log entry, the answer, and the waiting client. */
+    /**
+     * On a busy machine, the grants of other clients take long, too. An expired lock needs the time of several: for the
+     * log entry, the answer, and the waiting client.
+     */
     private static final int COMMITS = 3;
 
     /** After such a time without service, there may have been no leader. */

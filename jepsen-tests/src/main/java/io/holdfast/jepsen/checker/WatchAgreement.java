@@ -9,7 +9,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
-/** Between its first and its last event, a watcher receives all events once and in log order, whatever faults there are. */
+/**
+ * Between its first and its last event, a watcher receives all events once and in log order, whatever faults there are.
+ */
 final class WatchAgreement implements Checker {
     private static final Comparator<LockEvent> LOG =
             comparingLong(LockEvent::logIndex).thenComparing(LockEvent::number);

@@ -16,7 +16,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The evidence of a run on disk: {@code history.jsonl}, {@code faults.jsonl}, {@code served.jsonl}, {@code after.json}, and {@code events-NAME.jsonl} for each watcher.
+ * The evidence of a run on disk: {@code history.jsonl}, {@code faults.jsonl}, {@code served.jsonl}, {@code after.json},
+ * and {@code events-NAME.jsonl} for each watcher.
  *
  * @param path the folder
  */

@@ -8,7 +8,10 @@ public enum Action {
     RENEW,
     /** Releases a lock. The client no longer relies on it when the call starts. */
     RELEASE,
-    /** The client no longer relies on a lock, because it stopped or was told that the lock is lost. This is not a call and takes no time. */
+    /**
+     * The client no longer relies on a lock, because it stopped or was told that the lock is lost. This is not a call
+     * and takes no time.
+     */
     FORGET,
     /** Reads who holds a lock; not a stale read. */
     READ,

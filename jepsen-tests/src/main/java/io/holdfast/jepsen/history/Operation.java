@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One call of one client, and how it ended. All times are in ns since the history began, by the monotonic clock of the machine.
+ * One call of one client, and how it ended. All times are in ns since the history began, by the monotonic clock of the
+ * machine.
  *
  * @param id unique, and in the order in which the calls started
  * @param call what the client requested
@@ -12,7 +13,8 @@ import java.util.Optional;
  * @param completedNanos when it ended; {@link #NEVER} if it had not when the history ended
  * @param answer how it ended
  * @param lease the lease of a successful acquire or renewal
- * @param seen the tokens of all holders after a successful read, or the number that a write was meant to replace; otherwise empty
+ * @param seen the tokens of all holders after a successful read, or the number that a write was meant to replace;
+ *     otherwise empty
  * @param note the error or refusal; may be empty
  */
 public record Operation(

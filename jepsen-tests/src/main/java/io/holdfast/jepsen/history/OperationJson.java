@@ -14,7 +14,10 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Writes an operation as one line of JSON. 64-bit numbers are strings, as in the public API, and default values are left out. */
+/**
+ * Writes an operation as one line of JSON. 64-bit numbers are strings, as in the public API, and default values are
+ * left out.
+ */
 final class OperationJson {
     private static final ObjectMapper MAPPER = JsonMapper.builder()
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -11,7 +11,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** Runs the clients of a load, each on a thread of its own, from its construction until it is stopped. Owned by one thread. */
+/**
+ * Runs the clients of a load, each on a thread of its own, from its construction until it is stopped. Owned by one
+ * thread.
+ */
 public final class ClientLoadRun implements AutoCloseable {
     private final Recorder recorder;
     private final StopSignal stop = new StopSignal();

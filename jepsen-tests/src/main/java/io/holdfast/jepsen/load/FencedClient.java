@@ -10,7 +10,9 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /**
- * A client that increments a number under a lock: it acquires, reads, writes and releases. Sometimes it pauses between the check of its deadline and the write for longer than its lease, like a process during a long garbage collection. Runs on one thread.
+ * A client that increments a number under a lock: it acquires, reads, writes and releases. Sometimes it pauses between
+ * the check of its deadline and the write for longer than its lease, like a process during a long garbage collection.
+ * Runs on one thread.
  */
 final class FencedClient implements Consumer<StopSignal> {
     /** One write in so many comes after a long pause. */

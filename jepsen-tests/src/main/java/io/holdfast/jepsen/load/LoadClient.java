@@ -9,7 +9,8 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /**
- * One client of a load. It acquires a lock, holds it for a while with or without renewals, and then releases it or stops without a release. Sometimes it only reads who holds a lock. Runs on one thread.
+ * One client of a load. It acquires a lock, holds it for a while with or without renewals, and then releases it or
+ * stops without a release. Sometimes it only reads who holds a lock. Runs on one thread.
  */
 final class LoadClient implements Consumer<StopSignal> {
     /** One hold in so many may be long. */

@@ -19,7 +19,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** A process that runs some clients of a load until its standard input ends. That also happens when the process that started it dies. */
+/**
+ * A process that runs some clients of a load until its standard input ends. That also happens when the process that
+ * started it dies.
+ */
 public final class LoadMain {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
@@ -43,7 +46,8 @@ public final class LoadMain {
      * @param allClients how many clients each task has in all processes
      * @param endpoints of the nodes; empty if the clients use the locks of a real Redis
      * @param redis the addresses for Redis clients
-     * @param originNanos when the history started, in terms of {@link System#nanoTime()}, which all processes of a machine share
+     * @param originNanos when the history started, in terms of {@link System#nanoTime()}, which all processes of a
+     *     machine share
      * @param journal the file for the history; the events are written to a file beside it
      */
     public record Order(

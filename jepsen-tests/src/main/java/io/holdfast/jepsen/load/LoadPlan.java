@@ -14,7 +14,8 @@ import java.util.Random;
  * @param modes the modes in which the locks are acquired
  * @param ttl of each lease
  * @param publishes whether each holder publishes its name
- * @param era after this time all clients use new locks, because the search of a checker takes longer the longer the history of a lock is; zero to keep the locks
+ * @param era after this time all clients use new locks, because the search of a checker takes longer the longer the
+ *     history of a lock is; zero to keep the locks
  */
 public record LoadPlan(
         long seed,

@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Locks with a long lease that a nemesis acquires during a fault and checks afterwards. The leases of the other clients are too short for this: they may expire before a new leader is elected. Used by one thread.
+ * Locks with a long lease that a nemesis acquires during a fault and checks afterwards. The leases of the other clients
+ * are too short for this: they may expire before a new leader is elected. Used by one thread.
  */
 public final class LongHolds {
     /** Longer than it takes to kill the leader and start the other nodes. */

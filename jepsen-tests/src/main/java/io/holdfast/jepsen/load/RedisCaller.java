@@ -24,7 +24,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lock that many applications build on Redis: {@code SET name owner NX PX ttl}, released by the owner whose name is stored. It uses a real Redis or the Redis port of Holdfast. After an error it continues at the next node.
+ * The lock that many applications build on Redis: {@code SET name owner NX PX ttl}, released by the owner whose name is
+ * stored. It uses a real Redis or the Redis port of Holdfast. After an error it continues at the next node.
  */
 final class RedisCaller implements LockCaller {
     private static final String IF_MINE = "if redis.call('get', KEYS[1]) == ARGV[1] then return ";
@@ -72,7 +73,10 @@ final class RedisCaller implements LockCaller {
         return client;
     }
 
-    /** {@return a caller of a real Redis. It has no fencing tokens, so the time of the grant takes their place in the history} */
+    /**
+     * {@return a caller of a real Redis. It has no fencing tokens, so the time of the grant takes their place in the
+     * history}
+     */
     static LockCaller ofRedis(RedisClient client, List<String> addresses) {
         return new RedisCaller(client, addresses, 0, false);
     }

@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * A client that holds a lock which nobody else wants until the run ends, and lets the client library renew it. Runs on one thread.
+ * A client that holds a lock which nobody else wants until the run ends, and lets the client library renew it. Runs on
+ * one thread.
  */
 public final class RenewingClient implements Consumer<StopSignal> {
     /** Of its lease. */

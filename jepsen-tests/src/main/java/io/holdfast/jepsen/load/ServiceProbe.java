@@ -81,7 +81,9 @@ public final class ServiceProbe implements AutoCloseable {
         return Duration.ofNanos(longest);
     }
 
-    /** {@return when each successful acquire was sent, and when it was granted, in terms of {@link System#nanoTime()}} */
+    /**
+     * {@return when each successful acquire was sent, and when it was granted, in terms of {@link System#nanoTime()}}
+     */
     public SortedMap<Long, Long> served() {
         return new TreeMap<>(served);
     }

@@ -30,7 +30,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Calls the nodes with gRPC directly. If a call fails and may be retried, it sends the same request to the next node. */
+/**
+ * Calls the nodes with gRPC directly. If a call fails and may be retried, it sends the same request to the next node.
+ */
 public final class WireCaller implements LockCaller {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);

@@ -43,7 +43,10 @@ final class ClientFaults {
         };
     }
 
-    /** The present connections of clients to nodes stay open, but no data arrives on them, as if a firewall had forgotten them. New connections work. */
+    /**
+     * The present connections of clients to nodes stay open, but no data arrives on them, as if a firewall had
+     * forgotten them. New connections work.
+     */
     static Nemesis silence() {
         return (targets, random) -> {
             List<NetworkPath> paths = targets.clientNames().stream()

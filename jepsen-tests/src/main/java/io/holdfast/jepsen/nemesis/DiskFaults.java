@@ -77,7 +77,9 @@ final class DiskFaults {
     }
 
     /**
-     * The disk of one follower is stalled for some seconds. Meanwhile other followers are killed, so that the leader has no majority without it, and locks are requested. When the disk continues, the leader is killed as soon as a lock has been granted. Then all others return, and must know the lock.
+     * The disk of one follower is stalled for some seconds. Meanwhile other followers are killed, so that the leader
+     * has no majority without it, and locks are requested. When the disk continues, the leader is killed as soon as a
+     * lock has been granted. Then all others return, and must know the lock.
      */
     static Nemesis stallAndKill() {
         return (targets, random) -> {
@@ -184,7 +186,9 @@ final class DiskFaults {
         });
     }
 
-    /** A byte in the log of a stopped node changes. The node must refuse to start, and gets all data from the others. */
+    /**
+     * A byte in the log of a stopped node changes. The node must refuse to start, and gets all data from the others.
+     */
     static Nemesis flip() {
         return damage("flipped a byte in the log of ", (file, end, random) -> {
             long position = HEADER_BYTES + random.nextLong(end - HEADER_BYTES);
@@ -288,7 +292,10 @@ final class DiskFaults {
         }
     }
 
-    /** Returns the nodes that had ended, when all have a leader again. Some end only after there is space, because a write failed just before. */
+    /**
+     * Returns the nodes that had ended, when all have a leader again. Some end only after there is space, because a
+     * write failed just before.
+     */
     private static Set<String> restart(List<NodeProcess> nodes) {
         Set<String> ended = new ConcurrentSkipListSet<>();
         Awaitility.await("all nodes have a leader").atMost(TIMEOUT).until(() -> {

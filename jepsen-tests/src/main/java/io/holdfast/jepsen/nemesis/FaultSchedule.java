@@ -10,7 +10,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Causes and repairs the faults of a run, one after the other, on the thread that calls it. Faults of different nemeses overlap. */
+/**
+ * Causes and repairs the faults of a run, one after the other, on the thread that calls it. Faults of different nemeses
+ * overlap.
+ */
 public final class FaultSchedule {
     private static final int RETRY_MILLIS = 200;
 

@@ -55,7 +55,10 @@ public record FaultTargets(
         cluster.catchUp(CATCH_UP).ifPresent(late);
     }
 
-    /** Returns when clients have been served for a while after the last repair, or after a timeout: another fault would show nothing new before. */
+    /**
+     * Returns when clients have been served for a while after the last repair, or after a timeout: another fault would
+     * show nothing new before.
+     */
     void awaitService(long repairedNanos) throws InterruptedException {
         long deadline = System.nanoTime() + SERVICE_TIMEOUT_NANOS;
         while (probe.servedSince(repairedNanos) < ENOUGH_LOCKS && System.nanoTime() - deadline < 0) {

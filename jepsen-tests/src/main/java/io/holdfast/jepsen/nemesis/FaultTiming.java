@@ -22,7 +22,8 @@ public record FaultTiming(String nemesis, long atMillis, long lastsMillis, long 
     private static final long PAUSE_MILLIS = 8_000;
 
     /**
-     * {@return the faults of a run in order of time; each nemesis has its own timing, so that two of them meet in all ways}
+     * {@return the faults of a run in order of time; each nemesis has its own timing, so that two of them meet in all
+     * ways}
      *
      * @param names of the nemeses
      * @param time the duration of the run

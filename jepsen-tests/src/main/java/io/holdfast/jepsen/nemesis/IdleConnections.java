@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Many connections to one port that send nothing. Those that the node closes are opened again only when {@link #fill} is called. */
+/**
+ * Many connections to one port that send nothing. Those that the node closes are opened again only when {@link #fill}
+ * is called.
+ */
 final class IdleConnections {
     private static final int PER_PORT = 300;
 
@@ -29,7 +32,10 @@ final class IdleConnections {
         this.port = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     }
 
-    /** All ports of the followers have many idle connections when the leader is killed. They must elect a leader all the same. */
+    /**
+     * All ports of the followers have many idle connections when the leader is killed. They must elect a leader all the
+     * same.
+     */
     static Nemesis thenKillLeader() {
         return (targets, random) -> {
             targets.requireCaughtUp();

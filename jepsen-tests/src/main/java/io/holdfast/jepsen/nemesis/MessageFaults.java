@@ -94,8 +94,8 @@ final class MessageFaults {
     }
 
     /**
-     * The leader and a minority are cut off. For the leader, the addresses of the other nodes lead to the nodes with the
-     * same ids in a second cluster with the same name.
+     * The leader and a minority are cut off. For the leader, the addresses of the other nodes lead to the nodes with
+     * the same ids in a second cluster with the same name.
      */
     static Nemesis crossClusters() {
         return (targets, random) -> {

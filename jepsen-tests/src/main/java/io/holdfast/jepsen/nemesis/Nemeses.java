@@ -40,7 +40,9 @@ public final class Nemeses {
 
     private record Entry(String description, Nemesis nemesis, Range duration) {}
 
-    /** These leave a majority of the nodes undisturbed, and last so long that clients must be served before they end. */
+    /**
+     * These leave a majority of the nodes undisturbed, and last so long that clients must be served before they end.
+     */
     private static final Set<String> SERVICE_IS_DUE = Set.of(DISK + "stall", "silent-clients", "idle-connections");
 
     /** In the order of {@code list}. New ones come last, because the seeds of the matrix follow this order. */

@@ -55,7 +55,10 @@ final class NetworkFaults {
                 .toList();
     }
 
-    /** Between two halves of the nodes, both of which one more node reaches. That node is not the leader: followers send each other nothing. */
+    /**
+     * Between two halves of the nodes, both of which one more node reaches. That node is not the leader: followers send
+     * each other nothing.
+     */
     static List<NetworkPath> bridge(FaultTargets targets, Random random) {
         List<String> nodes = new ArrayList<>(targets.leaderFirst(random));
         String leader = nodes.getFirst();
@@ -183,7 +186,8 @@ final class NetworkFaults {
     }
 
     /**
-     * Starts a fault on some paths. Its end waits for a while until the fault has disturbed something: clients may rarely use a node.
+     * Starts a fault on some paths. Its end waits for a while until the fault has disturbed something: clients may
+     * rarely use a node.
      *
      * @param what describes the fault, before the paths
      * @param start disturbs a path

@@ -36,7 +36,10 @@ final class PeerFaults {
         return (targets, random) -> disturb(targets, NetworkFaults.allNodes(targets, random), "", random, ONE_REPLY_IN);
     }
 
-    /** A node is down until the others have removed the log that it needs. Then it is sent a snapshot, and every other reply to a piece of it is disturbed. */
+    /**
+     * A node is down until the others have removed the log that it needs. Then it is sent a snapshot, and every other
+     * reply to a piece of it is disturbed.
+     */
     static Nemesis disturbSnapshot() {
         return (targets, random) -> {
             targets.requireCaughtUp();

@@ -12,8 +12,8 @@ final class StoreFaults {
     private StoreFaults() {}
 
     /**
-     * Fills the store, and restarts a node with all that data. The other clients renew meanwhile, which the rule {@code
-     * kept-leases} checks. At the end the data is released.
+     * Fills the store, and restarts a node with all that data. The other clients renew meanwhile, which the rule
+     * {@code kept-leases} checks. At the end the data is released.
      */
     static Nemesis fill() {
         return (targets, random) -> {

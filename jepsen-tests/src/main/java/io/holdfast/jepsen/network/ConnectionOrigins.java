@@ -13,7 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Finds out from which host a connection to this JVM comes: the host of the process that has the other end.
  *
- * <p>All hosts share one IP address, and all members know each node by one address, so the addresses of a connection do not tell who opened it. Linux knows it, in /proc. Thread safe.
+ * <p>All hosts share one IP address, and all members know each node by one address, so the addresses of a connection do
+ * not tell who opened it. Linux knows it, in /proc. Thread safe.
  */
 final class ConnectionOrigins {
     private static final int LOCAL = 1;

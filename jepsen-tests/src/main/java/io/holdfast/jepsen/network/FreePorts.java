@@ -12,7 +12,8 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * Finds free ports.
  *
- * <p>They are below the range that systems use for outgoing connections, so that the port of a node stays free while the node is down.
+ * <p>They are below the range that systems use for outgoing connections, so that the port of a node stays free while
+ * the node is down.
  */
 public final class FreePorts {
     private static final int FIRST = 12_000;
@@ -24,7 +25,9 @@ public final class FreePorts {
 
     private FreePorts() {}
 
-    /** {@return free ports that this process has not got before; another process can still take one before it is used} */
+    /**
+     * {@return free ports that this process has not got before; another process can still take one before it is used}
+     */
     public static List<Integer> free(int count) {
         List<ServerSocket> claimed = new ArrayList<>();
         try {

@@ -10,9 +10,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Each host has a Linux network namespace with its own IP address on one bridge, and iptables drops packets. Needs Linux and root.
+ * Each host has a Linux network namespace with its own IP address on one bridge, and iptables drops packets. Needs
+ * Linux and root.
  *
- * <p>On a path that is cut, a connection does not even open, and TCP itself sends lost data again, later and later. This network can only cut paths; {@link ProxyNetwork} can do more.
+ * <p>On a path that is cut, a connection does not even open, and TCP itself sends lost data again, later and later.
+ * This network can only cut paths; {@link ProxyNetwork} can do more.
  */
 public final class NamespaceNetwork implements Network {
     private static final int CLIENT_PORT = 7_401;

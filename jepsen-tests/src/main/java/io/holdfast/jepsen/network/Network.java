@@ -17,7 +17,10 @@ public interface Network extends AutoCloseable {
         throw new UnsupportedOperationException("this network cannot be disturbed");
     }
 
-    /** Changes what happens to the replies that one node sends to another from its Raft port, for present and later connections. */
+    /**
+     * Changes what happens to the replies that one node sends to another from its Raft port, for present and later
+     * connections.
+     */
     default void set(NetworkPath path, ReplyFaults faults) {
         throw new UnsupportedOperationException("this network cannot disturb replies");
     }
@@ -43,12 +46,18 @@ public interface Network extends AutoCloseable {
         throw new UnsupportedOperationException("this network cannot break connections");
     }
 
-    /** Ends the connections between two hosts at the end that accepted them. For the end that opened them they stay open and silent. */
+    /**
+     * Ends the connections between two hosts at the end that accepted them. For the end that opened them they stay open
+     * and silent.
+     */
     default void lose(NetworkPath path) {
         throw new UnsupportedOperationException("this network cannot lose connections");
     }
 
-    /** Discards everything that is sent on the present connections between two hosts, without closing them. New connections work. */
+    /**
+     * Discards everything that is sent on the present connections between two hosts, without closing them. New
+     * connections work.
+     */
     default void silence(NetworkPath path) {
         throw new UnsupportedOperationException("this network cannot make connections silent");
     }

@@ -13,9 +13,11 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * All hosts share the loopback interface of this machine, and each node is reached through proxies in this JVM. Needs no privileges.
+ * All hosts share the loopback interface of this machine, and each node is reached through proxies in this JVM. Needs
+ * no privileges.
  *
- * <p>A proxy sees data, not packets. On a path that is cut, a new connection opens and stays silent; with real packets it would not open.
+ * <p>A proxy sees data, not packets. On a path that is cut, a new connection opens and stays silent; with real packets
+ * it would not open.
  */
 public final class ProxyNetwork implements Network {
     private final ConnectionOrigins origins = new ConnectionOrigins();

@@ -15,7 +15,8 @@ import java.util.function.Supplier;
 /**
  * A connection to the Raft port of a node, on which single replies can be lost, delayed or repeated.
  *
- * <p>The node first sends four bytes. Then each side sends messages, each with its length in the four bytes before it. The node answers one request after the other.
+ * <p>The node first sends four bytes. Then each side sends messages, each with its length in the four bytes before it.
+ * The node answers one request after the other.
  */
 final class RaftConnection extends Connection {
     static final int GREETING_BYTES = 4;

@@ -21,7 +21,10 @@ import net.bytebuddy.dynamic.ClassFileLocator;
 import net.bytebuddy.dynamic.scaffold.TypeValidation;
 import net.bytebuddy.implementation.Implementation;
 
-/** An agent in the JVM of a node that makes syncs slow, or lets them fail or wait, as long as a file in the folder of the node says so. */
+/**
+ * An agent in the JVM of a node that makes syncs slow, or lets them fail or wait, as long as a file in the folder of
+ * the node says so.
+ */
 public final class BadDisk {
     private static final String ORDER = "bad-disk";
     private static final String MET = "bad-disk-met";
@@ -85,7 +88,7 @@ public final class BadDisk {
         changeSyncOfFiles(instrumentation);
     }
 
-    /** Redefines one class of the JDK. This is faster than another transformer, which would see each class.  */
+    /** Redefines one class of the JDK. This is faster than another transformer, which would see each class. */
     private static void changeSyncOfFiles(Instrumentation instrumentation) {
         try {
             Class<?> channel = Class.forName("sun.nio.ch.FileChannelImpl");

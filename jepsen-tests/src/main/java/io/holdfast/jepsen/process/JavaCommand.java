@@ -55,7 +55,8 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
     }
 
     /**
-     * Makes the entries absolute, because a process may start in another folder. Removes empty entries, which mean the present folder: a {@link ClassArchive} does not work with folders.
+     * Makes the entries absolute, because a process may start in another folder. Removes empty entries, which mean the
+     * present folder: a {@link ClassArchive} does not work with folders.
      */
     private static String filtered(String classPath, Predicate<String> keep) {
         return Arrays.stream(classPath.split(File.pathSeparator, -1))

@@ -14,7 +14,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/** A program on one host that is started, paused, killed and started again. Each method returns when it has taken effect. One thread causes the faults; any thread may read the state. */
+/**
+ * A program on one host that is started, paused, killed and started again. Each method returns when it has taken
+ * effect. One thread causes the faults; any thread may read the state.
+ */
 public class ManagedProcess implements AutoCloseable {
     private static final Duration SIGNAL_TIMEOUT = Duration.ofSeconds(10);
 

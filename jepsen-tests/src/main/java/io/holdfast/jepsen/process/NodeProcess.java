@@ -17,7 +17,10 @@ import org.awaitility.Awaitility;
 
 /** One real node: its folder, and the process that runs it. Each fault returns when it has taken effect. */
 public final class NodeProcess extends ManagedProcess {
-    /** The configuration of a node that knows only the first log format. It is the present version, but it writes and requests nothing that the first version did not have. */
+    /**
+     * The configuration of a node that knows only the first log format. It is the present version, but it writes and
+     * requests nothing that the first version did not have.
+     */
     public static final String OLD_VERSION = "upgrade:\n  max-feature-level: 1\n";
 
     private final Site site;

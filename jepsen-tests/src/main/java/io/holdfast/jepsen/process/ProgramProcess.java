@@ -12,7 +12,10 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** A program that uses the cluster, in a process of its own. It is controlled by one thread; its output is read by another. */
+/**
+ * A program that uses the cluster, in a process of its own. It is controlled by one thread; its output is read by
+ * another.
+ */
 public final class ProgramProcess implements AutoCloseable {
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 

@@ -264,7 +264,10 @@ public final class RealCluster implements AutoCloseable {
         await("all nodes follow one leader and have caught up").atMost(timeout).until(() -> isHealthy(goal));
     }
 
-    /** The goal is the applied index of the leader at the first check: with new entries all the time, followers are always a little behind. */
+    /**
+     * The goal is the applied index of the leader at the first check: with new entries all the time, followers are
+     * always a little behind.
+     */
     private boolean isHealthy(AtomicLong goal) {
         nodes.forEach(node -> node.crash().ifPresent(exit -> {
             throw new IllegalStateException(node.id() + " ended by itself with exit code " + exit);

@@ -8,7 +8,8 @@ import java.nio.charset.StandardCharsets;
 /**
  * Kills the processes that this JVM has started when it ends, in whatever way it ends.
  *
- * <p>No shutdown hook runs when the JVM itself is killed, and a paused process ignores every signal but SIGKILL. So a small shell reads from a pipe; when the JVM ends, the pipe closes, and the shell kills the processes.
+ * <p>No shutdown hook runs when the JVM itself is killed, and a paused process ignores every signal but SIGKILL. So a
+ * small shell reads from a pipe; when the JVM ends, the pipe closes, and the shell kills the processes.
  */
 public final class Reaper {
     private static final String SCRIPT = """

@@ -60,7 +60,10 @@ public final class Report {
 
     private record Bar(String nemesis, String what, double from, double until, String effect, long withoutService) {}
 
-    /** An operation: client, action, lock, start, end, result, token, deadline and note. The names are short because there are many. */
+    /**
+     * An operation: client, action, lock, start, end, result, token, deadline and note. The names are short because
+     * there are many.
+     */
     private record Call(
             String c,
             Action a,

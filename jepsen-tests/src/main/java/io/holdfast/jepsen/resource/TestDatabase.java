@@ -7,7 +7,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 
-/** A PostgreSQL server with a table of numbers. PostgreSQL refuses to run as root, so for root it runs in a user namespace. */
+/**
+ * A PostgreSQL server with a table of numbers. PostgreSQL refuses to run as root, so for root it runs in a user
+ * namespace.
+ */
 public final class TestDatabase implements AutoCloseable {
     private final EmbeddedPostgres server;
 

@@ -38,7 +38,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** Runs clients against a cluster while faults happen, repairs everything, and collects the evidence for the checkers. */
+/**
+ * Runs clients against a cluster while faults happen, repairs everything, and collects the evidence for the checkers.
+ */
 public final class FaultRun {
     /** Nodes take snapshots and purge their logs all the time, so that faults happen meanwhile. */
     private static final String SETTINGS = """
@@ -85,7 +87,9 @@ public final class FaultRun {
         this.progress = progress;
     }
 
-    /** {@return whether traces are usable: clock jumps change the order of their events, and a full disk loses events} */
+    /**
+     * {@return whether traces are usable: clock jumps change the order of their events, and a full disk loses events}
+     */
     public static boolean canTrace(RunSpec spec) {
         return !spec.nemeses().contains(Nemeses.CLOCKS) && !spec.nemeses().contains(Nemeses.FULL_DISK);
     }

@@ -17,7 +17,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Reads the states of all nodes during a run. A later snapshot of the leader may correct a node with a wrong state, so it is not enough to compare the states at the end.
+ * Reads the states of all nodes during a run. A later snapshot of the leader may correct a node with a wrong state, so
+ * it is not enough to compare the states at the end.
  */
 final class StateWatch implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofMillis(400);

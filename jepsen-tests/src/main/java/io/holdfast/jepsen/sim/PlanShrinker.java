@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Reduces a plan that breaks a rule, as long as it still breaks that rule: to less time, fewer faults and fewer clients. */
+/**
+ * Reduces a plan that breaks a rule, as long as it still breaks that rule: to less time, fewer faults and fewer
+ * clients.
+ */
 final class PlanShrinker {
     private static final int MAX_RUNS = 500;
 

@@ -3,7 +3,10 @@ package io.holdfast.jepsen.sim;
 import java.util.List;
 import java.util.function.BiFunction;
 
-/** Simulates one seed. Its types are known to all class loaders, so that a {@linkplain io.holdfast.jepsen.sim.planted.PlantedFault planted fault} can load it again. */
+/**
+ * Simulates one seed. Its types are known to all class loaders, so that a
+ * {@linkplain io.holdfast.jepsen.sim.planted.PlantedFault planted fault} can load it again.
+ */
 public final class SeedSimulation implements BiFunction<Long, Boolean, List<String>> {
     /**
      * Simulates.

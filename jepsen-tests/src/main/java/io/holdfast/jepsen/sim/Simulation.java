@@ -27,7 +27,9 @@ final class Simulation {
     private static final List<Checker> QUICK = List.of(new FencingOrder(), new MutualExclusion(), new NoEarlyExpiry());
     private static final Linearizability LINEARIZABILITY = new Linearizability();
 
-    /** The search takes about a second. Few histories need more than some hundred states, but some would take minutes. */
+    /**
+     * The search takes about a second. Few histories need more than some hundred states, but some would take minutes.
+     */
     private static final int MAX_STATES = 50_000;
 
     /** Much more than any plan needs. */

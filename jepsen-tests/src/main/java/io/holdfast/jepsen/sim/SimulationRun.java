@@ -14,7 +14,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * Simulates one seed after the other until there are enough, or one has broken a rule. That one is reduced and described.
+ * Simulates one seed after the other until there are enough, or one has broken a rule. That one is reduced and
+ * described.
  *
  * <p>Each simulation runs on one thread and shares nothing with others.
  */
@@ -43,7 +44,8 @@ public final class SimulationRun {
      * The totals of all simulations.
      *
      * @param histories the number of histories
-     * @param undecided histories for which the search for one order of all calls took too long; all other rules were checked
+     * @param undecided histories for which the search for one order of all calls took too long; all other rules were
+     *     checked
      * @param operations of the clients
      * @param entries in the logs
      * @param elections with a leader

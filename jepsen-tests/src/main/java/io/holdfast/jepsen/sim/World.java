@@ -71,7 +71,10 @@ final class World {
         nodes.forEach(SimulatedNode::start);
     }
 
-    /** The speeds of clocks differ by up to one percent, which is what clients allow for. True time is that of the fastest clock. */
+    /**
+     * The speeds of clocks differ by up to one percent, which is what clients allow for. True time is that of the
+     * fastest clock.
+     */
     private SimulatedHost host(SeededRandom random) {
         double rate = 1 - random.between(0, 10_000) / 1_000_000.0;
         return new SimulatedHost(time, rate, random.between(1, 1_000_000 * MILLISECOND), random.of(3));

@@ -13,7 +13,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks whether the specification of replication allows what real nodes did. TLC follows their traces step by step. */
+/**
+ * Checks whether the specification of replication allows what real nodes did. TLC follows their traces step by step.
+ */
 public final class TraceCheck {
     /** The end of the names of trace files. The name of the node comes before it. */
     public static final String SUFFIX = ".trace.jsonl";

@@ -19,7 +19,9 @@ import java.util.stream.Collectors;
 /**
  * Translates the traces of all nodes of a cluster into steps of {@code spec/ReplicationTrace.tla}.
  *
- * <p>The traces are merged by the monotonic clock, which all processes on a machine share. A trace contains only what a node sends, confirms and applies. So this class adds the steps in between: the election of a leader before its first event, new entries before they are sent, and the commit when the last needed confirmation arrives.
+ * <p>The traces are merged by the monotonic clock, which all processes on a machine share. A trace contains only what a
+ * node sends, confirms and applies. So this class adds the steps in between: the election of a leader before its first
+ * event, new entries before they are sent, and the commit when the last needed confirmation arrives.
  */
 final class TraceSteps {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -38,7 +38,10 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
 
-/** Creates a jar with changed classes of the product, which replace the original ones. The bodies of the methods in the nested classes are copied into methods of the product. */
+/**
+ * Creates a jar with changed classes of the product, which replace the original ones. The bodies of the methods in the
+ * nested classes are copied into methods of the product.
+ */
 @SuppressWarnings("UnusedVariable") // the changed method uses what is assigned here
 final class BrokenProduct {
     private static final ClassFileLocator FILES =

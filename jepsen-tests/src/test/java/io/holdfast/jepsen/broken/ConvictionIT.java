@@ -25,7 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Plants known errors in the product. The harness must find each of them within 30 seconds of faults, and the traces must show those that change what nodes do. */
+/**
+ * Plants known errors in the product. The harness must find each of them within 30 seconds of faults, and the traces
+ * must show those that change what nodes do.
+ */
 @Tag("convictions")
 class ConvictionIT {
     private static final int SECONDS = 30;

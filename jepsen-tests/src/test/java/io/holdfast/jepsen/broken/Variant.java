@@ -64,7 +64,9 @@ enum Variant {
             List.of("leader-kill", "snapshots"),
             // A node refuses to start with such a snapshot.
             "sound-nodes"),
-    /** The leader adds entries to a request that has no answer yet, and the follower confirms what it never received. */
+    /**
+     * The leader adds entries to a request that has no answer yet, and the follower confirms what it never received.
+     */
     LONGER_REPEATED_REQUEST(
             "a leader repeats a Raft request with more entries",
             Workload.LOCK,

@@ -21,7 +21,10 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the check for what must eventually happen: a leader is elected, service resumes, nodes catch up, and leases are renewed. */
+/**
+ * Tests the check for what must eventually happen: a leader is elected, service resumes, nodes catch up, and leases are
+ * renewed.
+ */
 class LivenessTest {
     private static final long S = 1_000_000_000;
     private static final long END = 60;

@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 
-/** A store with one lock, a simulated clock, and clients whose calls have random delays. It is correct unless a fault is configured; then it counts the effects of the fault. */
+/**
+ * A store with one lock, a simulated clock, and clients whose calls have random delays. It is correct unless a fault is
+ * configured; then it counts the effects of the fault.
+ */
 final class SimulatedStore {
     /** What the store does wrong. */
     enum Fault {

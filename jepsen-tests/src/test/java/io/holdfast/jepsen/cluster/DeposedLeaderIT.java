@@ -28,7 +28,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Freezes the leader, lets the other nodes continue, and reads from the old leader as fast as possible when it resumes. It must never return outdated state, even in the milliseconds before it learns that it was deposed.
+ * Freezes the leader, lets the other nodes continue, and reads from the old leader as fast as possible when it resumes.
+ * It must never return outdated state, even in the milliseconds before it learns that it was deposed.
  *
  * <p>{@code -Dholdfast.rounds=200} repeats it as often as the project promises.
  */

@@ -30,7 +30,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A semaphore under many clients, some of which die, on real nodes. {@code -Dholdfast.semaphore.seconds=600} makes the test run longer. */
+/**
+ * A semaphore under many clients, some of which die, on real nodes. {@code -Dholdfast.semaphore.seconds=600} makes the
+ * test run longer.
+ */
 @Tag("faults")
 @OnSharedCluster
 class SemaphoreIT {
@@ -40,7 +43,10 @@ class SemaphoreIT {
     private static final Duration SLACK = Duration.ofSeconds(1);
     private static final int SECONDS = Integer.getInteger("holdfast.semaphore.seconds", 8);
 
-    /** The intervals in which clients assume that they hold a permit. No more of them may overlap than there are permits. */
+    /**
+     * The intervals in which clients assume that they hold a permit. No more of them may overlap than there are
+     * permits.
+     */
     private final Occupancy believed = new Occupancy();
 
     private final AtomicInteger grants = new AtomicInteger();

@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Checks that {@code cases.md} names only existing tests, and that each case has a test or a reason why it has none. */
+/**
+ * Checks that {@code cases.md} names only existing tests, and that each case has a test or a reason why it has none.
+ */
 class CasesTest {
     @Test
     void every_test_that_the_page_names_exists() throws IOException {

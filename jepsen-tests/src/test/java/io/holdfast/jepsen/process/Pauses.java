@@ -15,7 +15,10 @@ import net.bytebuddy.agent.builder.AgentBuilder;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.dynamic.scaffold.TypeValidation;
 
-/** Pauses a node for a random time before and after each step that writes, moves or deletes snapshot or log files, so that a kill at a random moment can hit each step. This is a JVM agent, so the code of the node is unchanged. */
+/**
+ * Pauses a node for a random time before and after each step that writes, moves or deletes snapshot or log files, so
+ * that a kill at a random moment can hit each step. This is a JVM agent, so the code of the node is unchanged.
+ */
 public final class Pauses {
     /** What a node prints when a class of {@link #STEPS} has its pauses. */
     public static final String NOTICE = "[Byte Buddy] TRANSFORM ";

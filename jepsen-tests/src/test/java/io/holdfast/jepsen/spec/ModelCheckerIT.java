@@ -9,7 +9,9 @@ import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks the small models of the specifications: those of the product hold, and those with a planted mistake do not. */
+/**
+ * Checks the small models of the specifications: those of the product hold, and those with a planted mistake do not.
+ */
 class ModelCheckerIT {
     private static final ModelChecker CHECKER = new ModelChecker(Path.of("..", "spec"));
 

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Uses traces that real nodes have written during runs of the fault harness. Two of them had an error of {@code ConvictionIT} planted. */
+/**
+ * Uses traces that real nodes have written during runs of the fault harness. Two of them had an error of
+ * {@code ConvictionIT} planted.
+ */
 class TraceCheckIT {
     private static final Path TRACES = Path.of("src", "test", "resources", "traces");
 

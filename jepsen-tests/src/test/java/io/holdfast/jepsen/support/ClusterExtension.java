@@ -20,7 +20,10 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 /**
  * Gives each test three healthy real nodes.
  *
- * <p>There are two such clusters, shared by all tests of a run, since a start costs seconds, and since a cluster that has survived many faults reveals more errors than a fresh one. A class of tests has one for itself while it runs. Tests use lock names of their own. If a test fails, its cluster is no longer used, its folder and logs are kept, and the next test starts another.
+ * <p>There are two such clusters, shared by all tests of a run, since a start costs seconds, and since a cluster that
+ * has survived many faults reveals more errors than a fresh one. A class of tests has one for itself while it runs.
+ * Tests use lock names of their own. If a test fails, its cluster is no longer used, its folder and logs are kept, and
+ * the next test starts another.
  */
 public final class ClusterExtension
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, ParameterResolver {

@@ -25,7 +25,10 @@ import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Sends many commands concurrently, all of which must succeed. Like a client, it retries a command unchanged if there is no majority. Not thread safe. */
+/**
+ * Sends many commands concurrently, all of which must succeed. Like a client, it retries a command unchanged if there
+ * is no majority. Not thread safe.
+ */
 public final class LeaseFlood {
     private static final int IN_FLIGHT = 256;
 

@@ -4,7 +4,9 @@ package io.holdfast.jepsen.support;
 public final class Rounds {
     private Rounds() {}
 
-    /** {@return the system property {@code holdfast.rounds}; without it a few, or five times as many in a nightly run} */
+    /**
+     * {@return the system property {@code holdfast.rounds}; without it a few, or five times as many in a nightly run}
+     */
     public static int orElse(int few) {
         return Integer.getInteger("holdfast.rounds", Boolean.getBoolean("holdfast.nightly") ? 5 * few : few);
     }

@@ -31,10 +31,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * Very many watchers of one prefix at one node, some of which read nothing.
  *
- * <p>Each watcher checks that the positions of its events increase. A message is parsed once and then recognized by its bytes: parsing it for each of ten thousand watchers would cost more than the work of the node.
+ * <p>Each watcher checks that the positions of its events increase. A message is parsed once and then recognized by its
+ * bytes: parsing it for each of ten thousand watchers would cost more than the work of the node.
  */
 final class WatchCrowd implements AutoCloseable {
-    /** How much a connection buffers for its watchers: the default of gRPC, or little, so that a slow watcher is detected soon. */
+    /**
+     * How much a connection buffers for its watchers: the default of gRPC, or little, so that a slow watcher is
+     * detected soon.
+     */
     private static final int WINDOW = 1 << 20;
 
     private static final int SMALL_WINDOW = 65_535;

@@ -20,7 +20,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** Acquires and releases locks directly through the public API. If a request fails because there is no leader, it is retried unchanged and takes effect once. Thread safe. */
+/**
+ * Acquires and releases locks directly through the public API. If a request fails because there is no leader, it is
+ * retried unchanged and takes effect once. Thread safe.
+ */
 public final class WireClient {
     /** For one call that does not block. */
     private static final Duration CALL = Duration.ofSeconds(5);

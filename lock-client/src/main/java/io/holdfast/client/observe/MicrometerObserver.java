@@ -20,15 +20,19 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <table>
  * <caption>Meters</caption>
  * <tr><th>name</th><th>is</th></tr>
- * <tr><td>{@code holdfast.client.acquire}</td><td>timer of requests for locks, including the wait; {@code result} is {@code granted}, {@code failed}, or the reason of a refusal</td></tr>
+ * <tr><td>{@code holdfast.client.acquire}</td><td>timer of requests for locks, including the wait; {@code result} is
+ *     {@code granted}, {@code failed}, or the reason of a refusal</td></tr>
  * <tr><td>{@code holdfast.client.held}</td><td>timer of how long locks were held</td></tr>
  * <tr><td>{@code holdfast.client.holds}</td><td>gauge of locks that are held now</td></tr>
  * <tr><td>{@code holdfast.client.lost}</td><td>counter of lost locks, with a {@code reason}</td></tr>
- * <tr><td>{@code holdfast.client.renewal}</td><td>timer of messages with renewals; a message can renew many leases</td></tr>
- * <tr><td>{@code holdfast.client.renewals}</td><td>counter of renewed leases, or of failed renewals with {@code result=failed}</td></tr>
+ * <tr><td>{@code holdfast.client.renewal}</td><td>timer of messages with renewals; a message can renew many
+ *     leases</td></tr>
+ * <tr><td>{@code holdfast.client.renewals}</td><td>counter of renewed leases, or of failed renewals with {@code
+ *     result=failed}</td></tr>
  * </table>
  *
- * <p>The names of locks are not included, because there can be too many. All observers of one registry share their meters.
+ * <p>The names of locks are not included, because there can be too many. All observers of one registry share their
+ * meters.
  */
 public final class MicrometerObserver implements ClientObserver {
     /** A registry ignores a second gauge with the same name. So its observers share one number. */

@@ -20,7 +20,10 @@ import java.util.Locale;
 /**
  * Traces and measures a client with OpenTelemetry. Thread safe.
  *
- * <p>Each request for a lock is a span {@code holdfast acquire}, including the wait. Its attributes are {@code holdfast.lock} (the names), {@code holdfast.result}, and, if the lock was granted, {@code holdfast.token}. The counters are {@code holdfast.client.holds}, {@code holdfast.client.lost} and {@code holdfast.client.renewals}, as in {@link MicrometerObserver}.
+ * <p>Each request for a lock is a span {@code holdfast acquire}, including the wait. Its attributes are
+ * {@code holdfast.lock} (the names), {@code holdfast.result}, and, if the lock was granted, {@code holdfast.token}. The
+ * counters are {@code holdfast.client.holds}, {@code holdfast.client.lost} and {@code holdfast.client.renewals}, as in
+ * {@link MicrometerObserver}.
  */
 public final class OpenTelemetryObserver implements ClientObserver {
     private static final AttributeKey<List<String>> LOCK = AttributeKey.stringArrayKey("holdfast.lock");

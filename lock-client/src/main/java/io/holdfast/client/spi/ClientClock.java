@@ -38,7 +38,8 @@ public interface ClientClock {
     void sleep(long nanos) throws InterruptedException;
 
     /**
-     * Chooses the random part of a pause, so that clients do not all send at the same time. Test kits can return the same numbers in each run.
+     * Chooses the random part of a pause, so that clients do not all send at the same time. Test kits can return the
+     * same numbers in each run.
      *
      * @param nanos greater than 0
      * @return at least 0 and less than {@code nanos}

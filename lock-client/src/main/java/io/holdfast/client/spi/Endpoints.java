@@ -32,7 +32,8 @@ public interface Endpoints extends AutoCloseable {
      * @param request the request
      * @param limit how long to wait
      * @return the response
-     * @throws io.grpc.StatusRuntimeException if the response is an error, there is none in time, or the thread is interrupted; then it stays marked as interrupted
+     * @throws io.grpc.StatusRuntimeException if the response is an error, there is none in time, or the thread is
+     *     interrupted; then it stays marked as interrupted
      */
     default <Q, R> R call(String endpoint, MethodDescriptor<Q, R> method, Q request, Duration limit) {
         return ClientCalls.blockingUnaryCall(
@@ -51,7 +52,8 @@ public interface Endpoints extends AutoCloseable {
     default void useCluster(String clusterId) {}
 
     /**
-     * Reports that a node did not answer a request in time. If nothing else has arrived from it since then, its connection may be dead, and the next call should use a new one.
+     * Reports that a node did not answer a request in time. If nothing else has arrived from it since then, its
+     * connection may be dead, and the next call should use a new one.
      *
      * @param endpoint host:port
      * @param waitedNanos how long ago the request was sent, in ns

@@ -18,7 +18,10 @@ import java.util.Optional;
 
 /** A command in a log entry. The lock table executes the commands of an entry in order. */
 public sealed interface Command {
-    /** {@return the feature level that the store needs for this command. At a lower level the outcome is {@link Outcome.FeatureLevelTooLow}} */
+    /**
+     * {@return the feature level that the store needs for this command. At a lower level the outcome is
+     * {@link Outcome.FeatureLevelTooLow}}
+     */
     default int featureLevel() {
         return switch (this) {
             case Acquire it when !it.principal.isEmpty() -> FeatureLevel.PRINCIPALS;
@@ -64,7 +67,8 @@ public sealed interface Command {
      * @param ttlNanos the TTL of its lease, 100 ms to 24 h, in ns
      * @param label a description for people, such as host and process; may be empty
      * @param metadata further information from the client, 0 to 1,024 bytes of UTF-8
-     * @param namespace the namespace in whose {@linkplain Limit#SESSIONS_PER_NAMESPACE limit} the session counts; may be empty
+     * @param namespace the namespace in whose {@linkplain Limit#SESSIONS_PER_NAMESPACE limit} the session counts; may
+     *     be empty
      * @param principal the principal for whose limits the session and its locks count; empty without credentials
      */
     record OpenSession(
@@ -115,17 +119,22 @@ public sealed interface Command {
     }
 
     /**
-     * Acquires a lock, or queues for it. A waiting client repeats this command with the same request identity. This keeps its place in the queue and renews its lease.
+     * Acquires a lock, or queues for it. A waiting client repeats this command with the same request identity. This
+     * keeps its place in the queue and renews its lease.
      *
      * @param owner the owner that sends the command
      * @param name the name of the lock
      * @param request the identity that all retries share
-     * @param ttlNanos the TTL of a one-shot lease, 100 ms to 24 h, in ns; ignored for a session, which has its own lease
-     * @param waitNanos the maximum time in the queue, in ns of lease time from the first time that this request is applied. 0 does not wait, {@link Bounds#WAIT_FOREVER} has no limit
+     * @param ttlNanos the TTL of a one-shot lease, 100 ms to 24 h, in ns; ignored for a session, which has its own
+     *     lease
+     * @param waitNanos the maximum time in the queue, in ns of lease time from the first time that this request is
+     *     applied. 0 does not wait, {@link Bounds#WAIT_FOREVER} has no limit
      * @param label a description of the owner for people; may be empty
      * @param terms the mode, value and lock-delay
-     * @param allowDeadlock whether a session may wait even if this causes a deadlock. Otherwise such a wait is refused, from feature level 2 on
-     * @param principal the principal for whose limits the lock of a one-shot owner counts; empty without credentials, and for a session, which has its own
+     * @param allowDeadlock whether a session may wait even if this causes a deadlock. Otherwise such a wait is refused,
+     *     from feature level 2 on
+     * @param principal the principal for whose limits the lock of a one-shot owner counts; empty without credentials,
+     *     and for a session, which has its own
      */
     record Acquire(
             LeaseOwner owner,
@@ -164,12 +173,15 @@ public sealed interface Command {
     }
 
     /**
-     * Acquires several locks at the same time, with one token. The owner joins all queues in one entry. It gets all locks in one entry when it is the first in each queue and each lock has room; until then it holds none of them. Therefore two such requests never deadlock each other, and none starves.
+     * Acquires several locks at the same time, with one token. The owner joins all queues in one entry. It gets all
+     * locks in one entry when it is the first in each queue and each lock has room; until then it holds none of them.
+     * Therefore two such requests never deadlock each other, and none starves.
      *
      * @param owner the owner that sends the command
      * @param locks the locks, 2 to {@link Bounds#MAX_SET}, each once; sorted by name
      * @param request the identity that all retries share
-     * @param ttlNanos the TTL of the one-shot lease for all these holds, 100 ms to 24 h, in ns; ignored for a session, which has its own lease
+     * @param ttlNanos the TTL of the one-shot lease for all these holds, 100 ms to 24 h, in ns; ignored for a session,
+     *     which has its own lease
      * @param waitNanos as in {@link Acquire}
      * @param label a description of the owner for people; may be empty
      * @param allowDeadlock as in {@link Acquire}
@@ -185,7 +197,10 @@ public sealed interface Command {
             boolean allowDeadlock,
             String principal)
             implements Once {
-        /** Sorts and copies the list. Refuses values that {@link Bounds} does not allow, a negative wait, and a duplicate lock. */
+        /**
+         * Sorts and copies the list. Refuses values that {@link Bounds} does not allow, a negative wait, and a
+         * duplicate lock.
+         */
         public AcquireAll {
             locks = RecordChecks.lockSet(2, locks);
             RecordChecks.leaseRequest(owner, ttlNanos, waitNanos, label);
@@ -244,7 +259,8 @@ public sealed interface Command {
     }
 
     /**
-     * Stops waiting for a lock. If the lock was granted meanwhile, the owner keeps it and the outcome says so. If the acquire arrives after this command, it does not wait.
+     * Stops waiting for a lock. If the lock was granted meanwhile, the owner keeps it and the outcome says so. If the
+     * acquire arrives after this command, it does not wait.
      *
      * @param owner the owner that waits
      * @param name the lock
@@ -295,7 +311,8 @@ public sealed interface Command {
     }
 
     /**
-     * Changes the mode of a hold, without a moment in which another owner could get the lock. Shared mode is always possible, exclusive mode only without other holders. The hold gets a new token and its lease is renewed.
+     * Changes the mode of a hold, without a moment in which another owner could get the lock. Shared mode is always
+     * possible, exclusive mode only without other holders. The hold gets a new token and its lease is renewed.
      *
      * @param owner the owner that holds the lock
      * @param name the lock
@@ -334,14 +351,17 @@ public sealed interface Command {
     }
 
     /**
-     * Hands a lock off to another owner, ahead of the queue and without a moment in which a third owner could get it. The new hold has a new token and no revocation notice. If the new owner was waiting for the lock, its acquire is granted; otherwise its first acquire finds that it holds the lock.
+     * Hands a lock off to another owner, ahead of the queue and without a moment in which a third owner could get it.
+     * The new hold has a new token and no revocation notice. If the new owner was waiting for the lock, its acquire is
+     * granted; otherwise its first acquire finds that it holds the lock.
      *
      * @param owner the owner that holds the lock
      * @param name the lock
      * @param request the identity that all retries share
      * @param token if present, the hold must have this token
      * @param to the new holder: an existing session, or a one-shot owner
-     * @param ttlNanos the TTL of a one-shot owner that is not waiting for the lock, 100 ms to 24 h, in ns; ignored for a session
+     * @param ttlNanos the TTL of a one-shot owner that is not waiting for the lock, 100 ms to 24 h, in ns; ignored for
+     *     a session
      * @param label a description of the new holder for people; may be empty; ignored for a session
      */
     record HandOff(
@@ -360,7 +380,8 @@ public sealed interface Command {
     }
 
     /**
-     * Revokes a hold after a grace period, for operators. Only the hold with the given token is revoked. A later notice can end the hold earlier than an earlier one, but not later.
+     * Revokes a hold after a grace period, for operators. Only the hold with the given token is revoked. A later notice
+     * can end the hold earlier than an earlier one, but not later.
      *
      * @param name the lock
      * @param token the token of the hold
@@ -386,7 +407,8 @@ public sealed interface Command {
     }
 
     /**
-     * Renews the lease of a one-shot hold. Never shortens the lease, because the holder relies on the time that it was given.
+     * Renews the lease of a one-shot hold. Never shortens the lease, because the holder relies on the time that it was
+     * given.
      *
      * @param owner the holder
      * @param name the lock
@@ -407,8 +429,8 @@ public sealed interface Command {
      * Raises the feature level of the store, so that nodes may use the commands of that level. Never lowers it.
      *
      * @param level the new level, ≥ 1. Every node must support it; a node that does not stops at this entry
-     * @param storeMib the value for {@link Limit#STORE_MIB} if this command makes the store reach {@link
-     *     FeatureLevel#STORE_BYTES}; 0 for the default, and for lower levels
+     * @param storeMib the value for {@link Limit#STORE_MIB} if this command makes the store reach
+     *     {@link FeatureLevel#STORE_BYTES}; 0 for the default, and for lower levels
      */
     record RaiseFeatureLevel(int level, int storeMib) implements Command {
         /** Refuses a level below 1, and a limit that the level does not have. */
@@ -445,7 +467,8 @@ public sealed interface Command {
     }
 
     /**
-     * Executes a command of another protocol on its keyspace. Has one effect each time that it is applied, so a client must not repeat it if the outcome is unknown.
+     * Executes a command of another protocol on its keyspace. Has one effect each time that it is applied, so a client
+     * must not repeat it if the outcome is unknown.
      *
      * @param keyspace the id of the keyspace
      * @param command the command as the keyspace encodes it

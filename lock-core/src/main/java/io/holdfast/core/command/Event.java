@@ -8,7 +8,9 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.SessionId;
 import java.util.Optional;
 
-/** A change of a lock or session, for watchers and for the history. Labels describe owners for people and may be empty. */
+/**
+ * A change of a lock or session, for watchers and for the history. Labels describe owners for people and may be empty.
+ */
 public sealed interface Event {
     /**
      * A lock was granted.

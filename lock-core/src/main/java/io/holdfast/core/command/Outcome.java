@@ -36,7 +36,8 @@ public sealed interface Outcome {
     /**
      * The owner waits in the queue.
      *
-     * @param holder the current holder of the lock. Empty during a lock-delay, and if the lock is free but reserved for a set that is the first in the queue. For a set: the holder of the first lock that the owner cannot get yet
+     * @param holder the current holder of the lock. Empty during a lock-delay, and if the lock is free but reserved for
+     *     a set that is the first in the queue. For a set: the holder of the first lock that the owner cannot get yet
      */
     record Queued(Optional<HoldView> holder) implements Outcome {
         /** Creates the outcome for a lock with a holder. */
@@ -53,28 +54,34 @@ public sealed interface Outcome {
     record Held(Optional<HoldView> holder) implements Outcome {}
 
     /**
-     * The same one-shot owner already holds the lock or waits for it through <em>another</em> request. This is refused because two processes with the same owner name must not both hold the lock.
+     * The same one-shot owner already holds the lock or waits for it through <em>another</em> request. This is refused
+     * because two processes with the same owner name must not both hold the lock.
      *
      * @param holder the current holder of the lock; empty for a retry if the lock is free by then
      */
     record OwnerBusy(Optional<HoldView> holder) implements Outcome {}
 
     /**
-     * The owner already holds the lock or waits for it in another mode; nothing changed. A holder can change its mode with {@link Command.Convert}; a waiting owner must give up first. Retries get the same answer.
+     * The owner already holds the lock or waits for it in another mode; nothing changed. A holder can change its mode
+     * with {@link Command.Convert}; a waiting owner must give up first. Retries get the same answer.
      *
      * @param holder the current holder of the lock; empty for a retry if the lock is free by then
      */
     record OtherMode(Optional<HoldView> holder) implements Outcome {}
 
     /**
-     * The request mixes a single lock with a set; nothing changed. Either the session already has one of the requested locks, but not as part of the same set, or it requests or converts a single lock that it has as part of a set. Retries get the same answer.
+     * The request mixes a single lock with a set; nothing changed. Either the session already has one of the requested
+     * locks, but not as part of the same set, or it requests or converts a single lock that it has as part of a set.
+     * Retries get the same answer.
      *
      * @param name the lock; for a retry, the first lock of the set
      */
     record PartOfSet(LockName name) implements Outcome {}
 
     /**
-     * The lock is in use with another capacity, or it is a lock and the request is for a semaphore, or the reverse; nothing changed. The name can be used differently as soon as nobody holds it or waits for it. Retries get the same answer.
+     * The lock is in use with another capacity, or it is a lock and the request is for a semaphore, or the reverse;
+     * nothing changed. The name can be used differently as soon as nobody holds it or waits for it. Retries get the
+     * same answer.
      *
      * @param name the name; for a retry, the first lock of the set
      * @param capacity the current number of permits; 0 for a lock, and for a retry if nobody holds it by then
@@ -105,7 +112,8 @@ public sealed interface Outcome {
     record Proclaimed(FencingToken token, Optional<HoldView> hold) implements Outcome {}
 
     /**
-     * The session would wait for itself, which is a deadlock; nothing changed. The client can release its locks and try again, or allow deadlocks. Retries get the same answer.
+     * The session would wait for itself, which is a deadlock; nothing changed. The client can release its locks and try
+     * again, or allow deadlocks. Retries get the same answer.
      *
      * @param cycle the edges of the wait-for graph from the session back to itself, at most 100; empty for a retry
      */
@@ -122,10 +130,15 @@ public sealed interface Outcome {
      */
     record HandedOff(FencingToken token) implements Outcome {}
 
-    /** The session that should get the lock by a hand-off does not exist; nothing changed. Retries get the same answer. */
+    /**
+     * The session that should get the lock by a hand-off does not exist; nothing changed. Retries get the same answer.
+     */
     record NoSuchTarget() implements Outcome {}
 
-    /** The owner that should get the lock by a hand-off already holds it, or waits for it in another mode or as part of a set; nothing changed. Retries get the same answer. */
+    /**
+     * The owner that should get the lock by a hand-off already holds it, or waits for it in another mode or as part of
+     * a set; nothing changed. Retries get the same answer.
+     */
     record TargetBusy() implements Outcome {}
 
     /**
@@ -143,7 +156,8 @@ public sealed interface Outcome {
     record Revoked(FencingToken token) implements Outcome {}
 
     /**
-     * The hold cannot become exclusive while others share the lock; nothing changed. Waiting is not offered, because two holders that wait for each other would wait forever. Retries get the same answer.
+     * The hold cannot become exclusive while others share the lock; nothing changed. Waiting is not offered, because
+     * two holders that wait for each other would wait forever. Retries get the same answer.
      *
      * @param holders the number of owners that hold the lock
      */
@@ -239,7 +253,8 @@ public sealed interface Outcome {
     record Deferred() implements Outcome {}
 
     /**
-     * The command needs a higher feature level; nothing changed. The level is raised when all nodes have a version that supports it.
+     * The command needs a higher feature level; nothing changed. The level is raised when all nodes have a version that
+     * supports it.
      *
      * @param needed the level that the command needs
      * @param level the current level
@@ -249,10 +264,14 @@ public sealed interface Outcome {
     /** The session does not exist: it expired, was closed, or was never opened. */
     record NoSuchSession() implements Outcome {}
 
-    /** The request is older than the remembered requests, so it may have been executed before. It was not executed now. */
+    /**
+     * The request is older than the remembered requests, so it may have been executed before. It was not executed now.
+     */
     record TooLate() implements Outcome {}
 
-    /** The client has already confirmed the answer to this request. The command is a late duplicate; nothing changed. */
+    /**
+     * The client has already confirmed the answer to this request. The command is a late duplicate; nothing changed.
+     */
     record AlreadyAnswered() implements Outcome {}
 
     /**

@@ -13,9 +13,11 @@ import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.SessionId;
 
 /**
- * A 64-bit hash of the state, the same on every node and in every run. It detects accidental differences, not manipulation.
+ * A 64-bit hash of the state, the same on every node and in every run. It detects accidental differences, not
+ * manipulation.
  *
- * @see <a href="https://doi.org/10.1145/2714064.2660195">Steele, Lea, Flood: Fast splittable pseudorandom number generators</a>, the source of the mixing function
+ * @see <a href="https://doi.org/10.1145/2714064.2660195">Steele, Lea, Flood: Fast splittable pseudorandom number
+ *     generators</a>, the source of the mixing function
  */
 public final class Digest {
     private long state = 0x9E37_79B9_7F4A_7C15L;

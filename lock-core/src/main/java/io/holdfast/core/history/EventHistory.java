@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** The latest events of the store, limited in number and in bytes, so that unused locks finally need no memory (invariant I7). Used from feature level 2 on. */
+/**
+ * The latest events of the store, limited in number and in bytes, so that unused locks finally need no memory
+ * (invariant I7). Used from feature level 2 on.
+ */
 public final class EventHistory {
     private static final int MIN_CAPACITY = 16;
 
@@ -23,7 +26,10 @@ public final class EventHistory {
 
     private EventRing ring = new EventRing(MIN_CAPACITY);
 
-    /** The size of the event in each slot. Calculating it again would read objects that have long left the cache of the processor. */
+    /**
+     * The size of the event in each slot. Calculating it again would read objects that have long left the cache of the
+     * processor.
+     */
     private int[] sizes = new int[MIN_CAPACITY];
 
     private long firstOrdinal;
@@ -38,7 +44,10 @@ public final class EventHistory {
     /** The leader's wall clock in the last entry, in ms; 0 if unknown. */
     private long wallTimeMillis;
 
-    /** Event times are known from this wall time on: that of the last deleted event, or else of the first entry with a wall time; 0 if there was none. */
+    /**
+     * Event times are known from this wall time on: that of the last deleted event, or else of the first entry with a
+     * wall time; 0 if there was none.
+     */
     private long wallTimesFromMillis;
 
     /** The ordinal of the last event in the latest snapshot. */
@@ -175,9 +184,11 @@ public final class EventHistory {
     }
 
     /**
-     * Finds the moments at which the leaders' wall clocks showed this time. There are several if a clock was set back or if the clocks of leaders differed.
+     * Finds the moments at which the leaders' wall clocks showed this time. There are several if a clock was set back
+     * or if the clocks of leaders differed.
      *
-     * @return for each moment the log index of the next event, in ascending order; {@link Long#MAX_VALUE} if there is none yet
+     * @return for each moment the log index of the next event, in ascending order; {@link Long#MAX_VALUE} if there is
+     *     none yet
      */
     public long[] momentsAt(long millis) {
         LongStream.Builder moments = LongStream.builder();
@@ -266,7 +277,10 @@ public final class EventHistory {
         return Math.max(firstOrdinal, savedUpTo + 1);
     }
 
-    /** Returns the events that the latest snapshot does not contain, and marks them as saved. Any thread can read the list. */
+    /**
+     * Returns the events that the latest snapshot does not contain, and marks them as saved. Any thread can read the
+     * list.
+     */
     public List<Image> take() {
         long first = firstUnsaved();
         int count = changeCount();

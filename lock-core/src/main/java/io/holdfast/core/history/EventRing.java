@@ -8,9 +8,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores events by their ordinal in a fixed number of slots. An event replaces the one whose ordinal is lower by the capacity. Callers must not read an event that was replaced or removed. Not thread safe.
+ * Stores events by their ordinal in a fixed number of slots. An event replaces the one whose ordinal is lower by the
+ * capacity. Callers must not read an event that was replaced or removed. Not thread safe.
  *
- * <p>Log positions and most events are kept in arrays of numbers instead of objects, because the garbage collector copies each object that stays for some seconds.
+ * <p>Log positions and most events are kept in arrays of numbers instead of objects, because the garbage collector
+ * copies each object that stays for some seconds.
  */
 public final class EventRing {
     /** Slots get their memory in groups of this size, when the first of them is used. */
@@ -92,7 +94,10 @@ public final class EventRing {
         objects[slot(ordinal)] = null;
     }
 
-    /** {@return a ring of the same capacity with the events from the first to the last ordinal. Copies whole pages, which is quick} */
+    /**
+     * {@return a ring of the same capacity with the events from the first to the last ordinal. Copies whole pages,
+     * which is quick}
+     */
     EventRing copy(long first, long last) {
         EventRing copy = new EventRing(new long[pages.length][], objects.clone());
         long ordinal = first;

@@ -12,11 +12,14 @@ import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
 /**
- * Remembers finished requests or ended sessions by id, so that late duplicates are recognized. Limited in time and in number.
+ * Remembers finished requests or ended sessions by id, so that late duplicates are recognized. Limited in time and in
+ * number.
  *
- * <p>After an entry is removed, {@link #covers} returns false for all requests that were sent before that entry finished. The store refuses these requests, because they may be late duplicates.
+ * <p>After an entry is removed, {@link #covers} returns false for all requests that were sent before that entry
+ * finished. The store refuses these requests, because they may be late duplicates.
  *
- * <p>Each entry has an ordinal, and the entries are removed in the same order. A snapshot therefore writes all entries above one ordinal and deletes all below another.
+ * <p>Each entry has an ordinal, and the entries are removed in the same order. A snapshot therefore writes all entries
+ * above one ordinal and deletes all below another.
  *
  * @param <K> the type of the ids
  * @param <V> the type of the remembered results
@@ -103,7 +106,9 @@ public final class ExpiringIdMap<K extends Id, V> {
         }
     }
 
-    /** Tells whether all requests that were sent at this lease time or later, and have finished, are still remembered. */
+    /**
+     * Tells whether all requests that were sent at this lease time or later, and have finished, are still remembered.
+     */
     public boolean covers(long issuedAtNanos, long clockNanos) {
         return issuedAtNanos >= clockNanos - windowNanos
                 && issuedAtNanos > evictedUpToNanos
@@ -147,7 +152,10 @@ public final class ExpiringIdMap<K extends Id, V> {
         return unsavedCount + replaced.size();
     }
 
-    /** Returns the new records since the latest snapshot, in the order of their ordinals, and marks them as saved. Adds the keys of replaced records to a list. */
+    /**
+     * Returns the new records since the latest snapshot, in the order of their ordinals, and marks them as saved. Adds
+     * the keys of replaced records to a list.
+     */
     public List<Image> take(List<ImageKey> deletedKeys) {
         List<Image> present = entries.copyAbove(
                 savedUpTo,

@@ -12,7 +12,8 @@ public sealed interface HeldAt {
      * The holders are known.
      *
      * @param holds the holds at that moment, in the order of their tokens; may be empty
-     * @param isAmbiguous whether the leaders' wall clocks showed the requested time more than once, with different holders. {@code holds} then contains all of them
+     * @param isAmbiguous whether the leaders' wall clocks showed the requested time more than once, with different
+     *     holders. {@code holds} then contains all of them
      */
     record Known(List<PastHold> holds, boolean isAmbiguous) implements HeldAt {
         public Known {
@@ -24,7 +25,8 @@ public sealed interface HeldAt {
      * The events of that time are no longer stored, or the store did not record wall times yet.
      *
      * @param firstIndex holders are known from just before this log index on
-     * @param firstWallTimeMillis holders are known from this wall time on, in ms since 1970-01-01T00:00Z; 0 if no entry has a wall time yet
+     * @param firstWallTimeMillis holders are known from this wall time on, in ms since 1970-01-01T00:00Z; 0 if no entry
+     *     has a wall time yet
      */
     record TooOld(long firstIndex, long firstWallTimeMillis) implements HeldAt {}
 
@@ -37,7 +39,8 @@ public sealed interface HeldAt {
      * @param owner the previous holder
      * @param label who that is, for people; may be empty
      * @param token the token of the hold
-     * @param grantedWallTimeMillis the leader's wall clock when it was granted, in ms since 1970-01-01T00:00Z; 0 if unknown
+     * @param grantedWallTimeMillis the leader's wall clock when it was granted, in ms since 1970-01-01T00:00Z; 0 if
+     *     unknown
      * @param ending how the hold ended; empty if it has not
      */
     record PastHold(

@@ -11,9 +11,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Converts the two most frequent events to numbers and back: the start of an exclusive hold without a value, and the end of a hold. Name and owner must be short and contain only Latin-1. The label is not converted, because events share it.
+ * Converts the two most frequent events to numbers and back: the start of an exclusive hold without a value, and the
+ * end of a hold. Name and owner must be short and contain only Latin-1. The label is not converted, because events
+ * share it.
  *
- * <p>The numbers are a header, the token, the name, and the owner. A text has eight characters in each number, and a session needs two numbers.
+ * <p>The numbers are a header, the token, the name, and the owner. A text has eight characters in each number, and a
+ * session needs two numbers.
  */
 final class PackedEvent {
     /** The count of numbers for each event. This is enough for a UUID as the owner and a name of 56 characters. */
@@ -27,7 +30,10 @@ final class PackedEvent {
     private static final int NAME_LENGTH = 1;
     private static final int OWNER_LENGTH = 2;
 
-    /** The kind of an event that starts a hold. If an event ends a hold, its kind is the index of the reason in {@link #REASONS}. */
+    /**
+     * The kind of an event that starts a hold. If an event ends a hold, its kind is the index of the reason in
+     * {@link #REASONS}.
+     */
     private static final int ACQUIRED = 0xFF;
 
     private static final List<EndReason> REASONS = List.of(EndReason.values());

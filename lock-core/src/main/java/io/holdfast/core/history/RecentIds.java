@@ -8,7 +8,8 @@ import java.util.stream.LongStream;
 /**
  * A hash table from 128-bit ids to values that also keeps the order of insertion.
  *
- * <p>It contains hundreds of thousands of entries that change all the time. They are stored in arrays of numbers, which cost the garbage collector nothing.
+ * <p>It contains hundreds of thousands of entries that change all the time. They are stored in arrays of numbers, which
+ * cost the garbage collector nothing.
  *
  * <p>Each entry has a position that increases with each insertion. {@link #add} can renumber all positions.
  *
@@ -17,7 +18,10 @@ import java.util.stream.LongStream;
 final class RecentIds<V> {
     private static final int MIN_CAPACITY = 1_024;
 
-    /** The table is at most half full, so random ids never need this many probes. If it happens, a client has chosen ids that collide. */
+    /**
+     * The table is at most half full, so random ids never need this many probes. If it happens, a client has chosen ids
+     * that collide.
+     */
     static final int MAX_PROBES = 256;
 
     private static final int FIELDS = 5;
@@ -29,13 +33,19 @@ final class RecentIds<V> {
 
     private final ValuePacking<V> packing;
 
-    /** The kind of each value plus one; 0 where there is no entry. An entry is at its position modulo the length, which is a power of two. */
+    /**
+     * The kind of each value plus one; 0 where there is no entry. An entry is at its position modulo the length, which
+     * is a power of two.
+     */
     private byte[] kinds = new byte[MIN_CAPACITY];
 
     /** Five numbers for each entry: the two halves of the id, the ordinal, the time and the number of the value. */
     private long[] numbers = new long[FIELDS * MIN_CAPACITY];
 
-    /** The hash table. A slot contains the hash of an id in its upper half, and the index of the entry plus one in its lower half; 0 if it is free. With the hash, a probe rarely has to read the entry. */
+    /**
+     * The hash table. A slot contains the hash of an id in its upper half, and the index of the entry plus one in its
+     * lower half; 0 if it is free. With the hash, a probe rarely has to read the entry.
+     */
     private long[] table = new long[2 * MIN_CAPACITY];
 
     /** Part of the hash function. Changes when ids collide. */
@@ -68,7 +78,10 @@ final class RecentIds<V> {
         return LongStream.rangeClosed(first, last).filter(this::exists);
     }
 
-    /** Copies the entries above an ordinal, oldest first. The list creates an element when it is read, and any thread can read it. */
+    /**
+     * Copies the entries above an ordinal, oldest first. The list creates an element when it is read, and any thread
+     * can read it.
+     */
     <T> List<T> copyAbove(long ordinal, EntryMapper<V, T> mapper) {
         long from = firstAbove(ordinal);
         int start = index(from);
@@ -93,7 +106,10 @@ final class RecentIds<V> {
         return low;
     }
 
-    /** Copies ranges of the arrays. No log entry is applied meanwhile, and a loop over all fields would be slow, because it runs too rarely to be compiled. */
+    /**
+     * Copies ranges of the arrays. No log entry is applied meanwhile, and a loop over all fields would be slow, because
+     * it runs too rarely to be compiled.
+     */
     private <T> List<T> copyRange(int fromIndex, int toIndex, EntryMapper<V, T> mapper) {
         byte[] copiedKinds = Arrays.copyOfRange(kinds, fromIndex, toIndex);
         long[] copied = Arrays.copyOfRange(numbers, FIELDS * fromIndex, FIELDS * toIndex);
@@ -274,7 +290,10 @@ final class RecentIds<V> {
         table[free] = 0;
     }
 
-    /** Rebuilds the hash table with another salt. The salt depends on the times at which requests finish, which clients cannot choose, so they cannot cause collisions again. */
+    /**
+     * Rebuilds the hash table with another salt. The salt depends on the times at which requests finish, which clients
+     * cannot choose, so they cannot cause collisions again.
+     */
     private void rehash() {
         salt = 31 * salt + time(last);
         table = new long[2 * kinds.length];

@@ -3,7 +3,10 @@ package io.holdfast.core.history;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Lets leases with equal labels use one string. A client sends the same label with all its requests, and each copy would stay in memory with its lease and events. */
+/**
+ * Lets leases with equal labels use one string. A client sends the same label with all its requests, and each copy
+ * would stay in memory with its lease and events.
+ */
 public final class SharedLabels {
     static final int MAX_LABELS = 1_024;
 

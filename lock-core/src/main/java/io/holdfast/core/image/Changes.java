@@ -4,7 +4,8 @@ import io.holdfast.core.model.RecordChecks;
 import java.util.List;
 
 /**
- * The changes of a lock table since the last call of {@code LockTable.takeChanges}. A snapshot is up to date after it has stored the present records and deleted the others.
+ * The changes of a lock table since the last call of {@code LockTable.takeChanges}. A snapshot is up to date after it
+ * has stored the present records and deleted the others.
  *
  * @param store the record of the whole store, which replaces the previous one
  * @param present new and changed records, in the order of their keys

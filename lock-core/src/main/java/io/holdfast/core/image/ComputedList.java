@@ -6,7 +6,8 @@ import java.util.Objects;
 import java.util.function.IntFunction;
 
 /**
- * An unmodifiable list that creates each element when it is read. The many records of a snapshot then never exist in memory at the same time.
+ * An unmodifiable list that creates each element when it is read. The many records of a snapshot then never exist in
+ * memory at the same time.
  *
  * @param <T> the type of the elements
  */

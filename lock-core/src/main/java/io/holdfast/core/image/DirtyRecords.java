@@ -8,12 +8,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sessions, holds, waiters and lock-delays that have changed since the latest snapshot.
  *
- * <p>Objects without a mark are unchanged. An object that was created and removed between two snapshots has no mark either, so the number of marks stays limited.
+ * <p>Objects without a mark are unchanged. An object that was created and removed between two snapshots has no mark
+ * either, so the number of marks stays limited.
  *
  * <p>Each change of an object passes through here, so this class also adds up the sizes of all objects.
  */
 public final class DirtyRecords {
-    /** The change of one record: its current object, or null if it was removed; and whether the latest snapshot contains the key. */
+    /**
+     * The change of one record: its current object, or null if it was removed; and whether the latest snapshot contains
+     * the key.
+     */
     private record Mark(@Nullable SnapshotRecord now, boolean isSaved) {}
 
     private static final Mark GONE = new Mark(null, true);

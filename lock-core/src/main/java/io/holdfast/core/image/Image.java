@@ -21,7 +21,8 @@ import java.util.stream.Stream;
 /**
  * One record of a snapshot. A restored table continues from these records as if it had never stopped.
  *
- * <p>The constructors throw {@link IllegalArgumentException} for values that no state can contain. The restore checks whether the records agree with each other.
+ * <p>The constructors throw {@link IllegalArgumentException} for values that no state can contain. The restore checks
+ * whether the records agree with each other.
  */
 public sealed interface Image {
     /** {@return the key of this record in the snapshot} */
@@ -66,7 +67,10 @@ public sealed interface Image {
             String namespace,
             String principal)
             implements Image {
-        /** Copies the list. Refuses values that {@link Bounds} does not allow, negative numbers, and answers that are not sorted. */
+        /**
+         * Copies the list. Refuses values that {@link Bounds} does not allow, negative numbers, and answers that are
+         * not sorted.
+         */
         public OfSession {
             RecordChecks.atLeast(1, sequence, "sequence");
             RecordChecks.atLeast(0, deadlineNanos, "deadline");
@@ -111,7 +115,8 @@ public sealed interface Image {
      * @param grantedAtNanos the lease time of the grant, in ns, ≥ 0
      * @param requests the requests for this lock alone that the hold answers
      * @param terms the mode, value and lock-delay of the hold
-     * @param setRequests the requests for a set that this hold answers together with the others of the same token; empty if the lock was granted alone
+     * @param setRequests the requests for a set that this hold answers together with the others of the same token;
+     *     empty if the lock was granted alone
      * @param revocation the revocation notice, if the hold is being revoked
      */
     record OfLock(
@@ -183,7 +188,8 @@ public sealed interface Image {
      * @param owner the waiting owner; for a one-shot owner with its lease
      * @param logIndex the index of the entry that queued it, ≥ 1
      * @param queuedAtNanos the lease time of that entry, in ns, ≥ 0
-     * @param deadlineNanos the lease time at which it leaves the queue, in ns, ≥ 0; {@link Bounds#WAIT_FOREVER} for no limit
+     * @param deadlineNanos the lease time at which it leaves the queue, in ns, ≥ 0; {@link Bounds#WAIT_FOREVER} for no
+     *     limit
      * @param requests the requests that wait here, at least one
      * @param terms the requested mode, value and lock-delay
      * @param others the other locks that it gets at the same time, sorted by name, all after {@code name}
@@ -199,7 +205,9 @@ public sealed interface Image {
             HoldTerms terms,
             List<RequestedLock> others)
             implements Image {
-        /** Copies the lists. Refuses numbers out of range, a waiter without a request, and locks that are not sorted. */
+        /**
+         * Copies the lists. Refuses numbers out of range, a waiter without a request, and locks that are not sorted.
+         */
         public OfWaiter {
             RecordChecks.atLeast(1, sequence, "sequence");
             RecordChecks.atLeast(1, logIndex, "log index");

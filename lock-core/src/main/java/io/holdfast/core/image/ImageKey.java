@@ -8,7 +8,8 @@ import io.holdfast.core.model.SessionId;
 /**
  * The key of an {@link Image} in a snapshot.
  *
- * <p>Sorted as a restore needs the records: sessions, holds, lock-delays and waiters, finished requests, ended sessions, events, records of keyspaces.
+ * <p>Sorted as a restore needs the records: sessions, holds, lock-delays and waiters, finished requests, ended
+ * sessions, events, records of keyspaces.
  */
 public sealed interface ImageKey extends Comparable<ImageKey> {
     /**

@@ -5,7 +5,10 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.RecordChecks;
 import io.holdfast.core.model.SessionId;
 
-/** The owner in the record of a hold or waiter. For a one-shot owner it contains the lease; the lease of a session is in the record of the session. */
+/**
+ * The owner in the record of a hold or waiter. For a one-shot owner it contains the lease; the lease of a session is in
+ * the record of the session.
+ */
 public sealed interface OwnerImage {
     /** {@return the owner} */
     LeaseOwner owner();
@@ -51,7 +54,8 @@ public sealed interface OwnerImage {
      * @param owner a name for the client
      * @param sequence as in {@link OneShot}
      * @param deadlineNanos the lease time at which the key expires, in ns, ≥ 0; 2^63 − 1 if it does not expire
-     * @param ttlNanos the time from the last change of the deadline to the deadline, in ns, ≥ 0; 2^63 − 1 if the key does not expire
+     * @param ttlNanos the time from the last change of the deadline to the deadline, in ns, ≥ 0; 2^63 − 1 if the key
+     *     does not expire
      * @param label a description of the client for people; may be empty
      * @param principal as in {@link OneShot}
      */

@@ -77,7 +77,8 @@ public record StoreImage(
      * The state of a bounded history of finished requests or ended sessions.
      *
      * @param lastOrdinal the ordinal of the newest entry; 0 if there was none
-     * @param evictedUpToNanos the finish time of the newest entry that was removed because the history was full, in ns of lease time; −1 if there was none
+     * @param evictedUpToNanos the finish time of the newest entry that was removed because the history was full, in ns
+     *     of lease time; −1 if there was none
      */
     public record Memory(long lastOrdinal, long evictedUpToNanos) {
         /** Refuses numbers out of range. */
@@ -121,7 +122,8 @@ public record StoreImage(
     }
 
     /**
-     * Returns the same store at a higher log index, for a cluster that starts a new log. Its indexes, and therefore its tokens, must be greater than all that the previous log can have contained.
+     * Returns the same store at a higher log index, for a cluster that starts a new log. Its indexes, and therefore its
+     * tokens, must be greater than all that the previous log can have contained.
      *
      * @param index the new index, not below the current one
      * @return a copy with that applied index

@@ -9,9 +9,11 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 
 /**
- * Keys that clients of another protocol see, as part of the replicated state. A pure function of its commands, like the lock table.
+ * Keys that clients of another protocol see, as part of the replicated state. A pure function of its commands, like the
+ * lock table.
  *
- * <p>Record ids and record contents are bytes. Each is a string with one character per byte, because strings can be compared and cannot change.
+ * <p>Record ids and record contents are bytes. Each is a string with one character per byte, because strings can be
+ * compared and cannot change.
  */
 public interface HostedKeyspace {
     /**
@@ -50,7 +52,8 @@ public interface HostedKeyspace {
     default void expireDue(long leaseTimeNanos) {}
 
     /**
-     * Deletes a key, because the lock table has ended its hold: the lease expired, or an operator revoked it. Does nothing if the key does not exist. Must not call {@link KeyspaceLocks}.
+     * Deletes a key, because the lock table has ended its hold: the lease expired, or an operator revoked it. Does
+     * nothing if the key does not exist. Must not call {@link KeyspaceLocks}.
      *
      * @param name the lock with the name of the key
      */
@@ -58,7 +61,8 @@ public interface HostedKeyspace {
 
     /**
      * {@return an upper estimate of the heap that the keyspace needs, without the holds of its keys} It depends only on
-     * the content, so it is the same after a restore. The lock table asks for it before each grant, so it must be quick.
+     * the content, so it is the same after a restore. The lock table asks for it before each grant, so it must be
+     * quick.
      */
     long bytes();
 
@@ -66,7 +70,8 @@ public interface HostedKeyspace {
     int changeCount();
 
     /**
-     * Returns the snapshot records that have changed since the last call, or since the keyspace was created or restored.
+     * Returns the snapshot records that have changed since the last call, or since the keyspace was created or
+     * restored.
      *
      * @return the records by id; an empty one must be deleted
      */

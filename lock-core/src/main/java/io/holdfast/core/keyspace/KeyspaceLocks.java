@@ -8,7 +8,8 @@ import java.util.Optional;
 /**
  * The lock table as a keyspace sees it. Each key whose name is a valid lock name is an exclusive hold of that lock.
  *
- * <p>A keyspace reports created and deleted keys at the end of a command. A key that a command deletes and creates again is therefore never free for another client in between.
+ * <p>A keyspace reports created and deleted keys at the end of a command. A key that a command deletes and creates
+ * again is therefore never free for another client in between.
  */
 public interface KeyspaceLocks {
     /** The deadline of a key that does not expire. */
@@ -39,7 +40,8 @@ public interface KeyspaceLocks {
     Optional<OtherOwner> otherOwner(LockName name);
 
     /**
-     * Checks the limits of the store before a key is created, except {@link #freeBytes}. Keys that the same command has created are not counted yet.
+     * Checks the limits of the store before a key is created, except {@link #freeBytes}. Keys that the same command has
+     * created are not counted yet.
      *
      * @param name the lock
      * @param principal the principal of the client; empty if there is none
@@ -86,7 +88,8 @@ public interface KeyspaceLocks {
     void moveDeadline(LockName name, long deadlineNanos);
 
     /**
-     * Records that a key was deleted, and grants the lock to the next waiters. Does nothing if the hold has already ended.
+     * Records that a key was deleted, and grants the lock to the next waiters. Does nothing if the hold has already
+     * ended.
      *
      * @param name the lock
      * @param isExpired whether its time was over; otherwise a client deleted it

@@ -1,6 +1,9 @@
 package io.holdfast.core.keyspace;
 
-/** Creates the keyspace of one protocol. Every node of a cluster needs the same types, even if it does not serve the protocol. */
+/**
+ * Creates the keyspace of one protocol. Every node of a cluster needs the same types, even if it does not serve the
+ * protocol.
+ */
 public interface KeyspaceType {
     /** {@return the name in log entries and snapshots: 1 to 32 lower-case letters; never changes} */
     String id();

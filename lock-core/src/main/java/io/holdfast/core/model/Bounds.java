@@ -3,7 +3,8 @@ package io.holdfast.core.model;
 import java.util.Optional;
 
 /**
- * The allowed values in requests. The API server checks them before it creates a command, so that an invalid request gets a {@link Violation} and causes no exception.
+ * The allowed values in requests. The API server checks them before it creates a command, so that an invalid request
+ * gets a {@link Violation} and causes no exception.
  */
 public final class Bounds {
     /** Maximum length of a lock name, in bytes of UTF-8. */
@@ -150,7 +151,8 @@ public final class Bounds {
      * Checks the namespace of a session.
      *
      * @param value the namespace in the request; may be empty
-     * @return the violation; empty if the namespace has 0 to 512 bytes of UTF-8 without control characters and without {@code /}
+     * @return the violation; empty if the namespace has 0 to 512 bytes of UTF-8 without control characters and without
+     *     {@code /}
      */
     public static Optional<Violation> namespace(String value) {
         return value.indexOf('/') < 0

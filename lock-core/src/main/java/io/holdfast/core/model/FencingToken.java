@@ -1,7 +1,8 @@
 package io.holdfast.core.model;
 
 /**
- * A number that increases with each grant (invariant I2). A resource refuses a token that is lower than the highest one it has seen.
+ * A number that increases with each grant (invariant I2). A resource refuses a token that is lower than the highest one
+ * it has seen.
  *
  * @param value the number, > 0
  */
@@ -17,7 +18,8 @@ public record FencingToken(long value) implements Comparable<FencingToken> {
     }
 
     /**
-     * Returns the token of the next grant. It is derived from the log index of the entry that <em>grants</em> the lock, not of the one that requested it, because locks are not granted in the order of the requests.
+     * Returns the token of the next grant. It is derived from the log index of the entry that <em>grants</em> the lock,
+     * not of the one that requested it, because locks are not granted in the order of the requests.
      *
      * @param last the last token of the store; 0 if there was none
      * @param logIndex the index of the entry that grants the lock

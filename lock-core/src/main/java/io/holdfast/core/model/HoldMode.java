@@ -25,7 +25,8 @@ public sealed interface HoldMode {
     }
 
     /**
-     * Some permits of a semaphore. Each request names the capacity, and is refused if the semaphore is in use with another one.
+     * Some permits of a semaphore. Each request names the capacity, and is refused if the semaphore is in use with
+     * another one.
      *
      * @param permits the number of permits, 1 to {@code capacity}
      * @param capacity the number of all permits of the semaphore, 1 to {@link Bounds#MAX_CAPACITY}

@@ -5,7 +5,8 @@ package io.holdfast.core.model;
  *
  * @param mode the mode of the hold
  * @param value a text that the holder publishes, 0 to 4,096 bytes of UTF-8, such as the address of an elected leader
- * @param lockDelayNanos how long nobody gets the lock after this hold has expired or was revoked, 0 to 1 h, in ns of lease time. Protects resources that do not check fencing tokens
+ * @param lockDelayNanos how long nobody gets the lock after this hold has expired or was revoked, 0 to 1 h, in ns of
+ *     lease time. Protects resources that do not check fencing tokens
  */
 public record HoldTerms(HoldMode mode, String value, long lockDelayNanos) {
     /** Exclusive mode, without a value and a lock-delay. The only terms at feature level 1. */

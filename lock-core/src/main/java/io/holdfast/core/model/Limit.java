@@ -1,6 +1,9 @@
 package io.holdfast.core.model;
 
-/** A limit that operators can change at runtime. Lowering a limit does not remove anything; only new objects are refused. */
+/**
+ * A limit that operators can change at runtime. Lowering a limit does not remove anything; only new objects are
+ * refused.
+ */
 public enum Limit {
     /** Leases: sessions, and holds and waiters of one-shot owners. */
     LEASES("leases of the store", 4_000_000, 100_000_000),
@@ -22,10 +25,16 @@ public enum Limit {
     METADATA_BYTES("bytes of metadata of one session", Bounds.MAX_METADATA_BYTES, Bounds.MAX_METADATA_BYTES),
     /** Sessions that one principal has opened. */
     SESSIONS_PER_PRINCIPAL("sessions of one principal", 4_000_000, 100_000_000),
-    /** Locks that all sessions and one-shot owners of one principal hold or wait for. A lock counts once for each of them. */
+    /**
+     * Locks that all sessions and one-shot owners of one principal hold or wait for. A lock counts once for each of
+     * them.
+     */
     LOCKS_PER_PRINCIPAL("locks of one principal", 4_000_000, 100_000_000),
 
-    /** Memory for all sessions, locks, waiters and keyspaces by {@link HeapSizes}, in MiB. The default fits the default heap. */
+    /**
+     * Memory for all sessions, locks, waiters and keyspaces by {@link HeapSizes}, in MiB. The default fits the default
+     * heap.
+     */
     STORE_MIB("MiB of memory for the store", 160, 1 << 20);
 
     private final String words;

@@ -9,9 +9,11 @@ import java.util.Map;
  *
  * @param most the value of each limit that operators can change
  * @param openRequestsPerSession the maximum number of answers in one session that the client has not confirmed
- * @param finishedRequests the maximum number of finished requests that are remembered by id. When more finish, the oldest are removed, and requests sent before them are refused
+ * @param finishedRequests the maximum number of finished requests that are remembered by id. When more finish, the
+ *     oldest are removed, and requests sent before them are refused
  * @param dedupeWindowNanos how long a finished request is remembered by id, in ns of lease time
- * @param expiryBatch the maximum number of leases and waiters that one entry expires. The leader commits further entries for the rest
+ * @param expiryBatch the maximum number of leases and waiters that one entry expires. The leader commits further
+ *     entries for the rest
  * @param events the maximum number of stored events; the oldest are removed first
  * @param eventBytes the approximate maximum memory for stored events, in bytes. The latest event is always stored
  */

@@ -5,7 +5,8 @@ package io.holdfast.core.model;
  *
  * @param index the log index, ≥ 1 and greater than all earlier ones; there may be gaps
  * @param leaseTimeNanos the lease time, in ns since the cluster was created, ≥ 0
- * @param wallTimeMillis the leader's wall clock, in ms since 1970-01-01T00:00Z; 0 if unknown. It can be wrong or go back, so it is only shown to people, and no rule about locks depends on it
+ * @param wallTimeMillis the leader's wall clock, in ms since 1970-01-01T00:00Z; 0 if unknown. It can be wrong or go
+ *     back, so it is only shown to people, and no rule about locks depends on it
  */
 public record Position(long index, long leaseTimeNanos, long wallTimeMillis) {
     /** Refuses an index below 1 and negative times. */

@@ -3,7 +3,10 @@ package io.holdfast.core.model;
 import java.util.Comparator;
 import java.util.List;
 
-/** Checks in the constructors of records. The API server has already checked requests, so a failure here means a damaged log, a damaged snapshot or a bug. */
+/**
+ * Checks in the constructors of records. The API server has already checked requests, so a failure here means a damaged
+ * log, a damaged snapshot or a bug.
+ */
 public final class RecordChecks {
     private RecordChecks() {}
 

@@ -1,7 +1,8 @@
 package io.holdfast.core.model;
 
 /**
- * The id of one request, a random 128-bit number that the client has chosen. All retries of the request have the same id.
+ * The id of one request, a random 128-bit number that the client has chosen. All retries of the request have the same
+ * id.
  *
  * @param high the upper 64 bits
  * @param low the lower 64 bits

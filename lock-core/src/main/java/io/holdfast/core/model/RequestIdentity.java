@@ -1,7 +1,8 @@
 package io.holdfast.core.model;
 
 /**
- * Identifies a request, so that the store recognizes retries and late duplicates (invariant I6). All copies of one request have the same identity.
+ * Identifies a request, so that the store recognizes retries and late duplicates (invariant I6). All copies of one
+ * request have the same identity.
  *
  * @see <a href="https://raft.github.io/raft.pdf">Raft, section 8</a> on repeated client requests
  */
@@ -10,7 +11,8 @@ public sealed interface RequestIdentity {
      * The number of a request in a session. The store needs to remember an answer only until the client confirms it.
      *
      * @param number 1, 2, 3 … in each session
-     * @param seenUpTo the client has received the answers to all requests up to this number and never repeats them; below {@code number}
+     * @param seenUpTo the client has received the answers to all requests up to this number and never repeats them;
+     *     below {@code number}
      */
     record Numbered(long number, long seenUpTo) implements RequestIdentity {
         /** Refuses a number below 1, and a request that is itself confirmed. */
@@ -23,11 +25,13 @@ public sealed interface RequestIdentity {
     }
 
     /**
-     * The random id of a request outside a session. Contains the two halves of the {@link RequestId} instead of the object, because the store keeps an identity for each hold.
+     * The random id of a request outside a session. Contains the two halves of the {@link RequestId} instead of the
+     * object, because the store keeps an identity for each hold.
      *
      * @param high the upper 64 bits of the id
      * @param low the lower 64 bits of the id
-     * @param issuedAtNanos a lease time that the store had reached before the client first sent the request: the latest one that the client received, in ns. The store refuses a request that is older than its history
+     * @param issuedAtNanos a lease time that the store had reached before the client first sent the request: the latest
+     *     one that the client received, in ns. The store refuses a request that is older than its history
      */
     record Identified(long high, long low, long issuedAtNanos) implements RequestIdentity {
         /** Refuses a negative time. */

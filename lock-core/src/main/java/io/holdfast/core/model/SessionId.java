@@ -1,7 +1,8 @@
 package io.holdfast.core.model;
 
 /**
- * The id of a session, a random 128-bit number that the client has chosen. A retry of the opening therefore opens no second session.
+ * The id of a session, a random 128-bit number that the client has chosen. A retry of the opening therefore opens no
+ * second session.
  *
  * @param high the upper 64 bits
  * @param low the lower 64 bits

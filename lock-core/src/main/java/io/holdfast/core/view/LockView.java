@@ -10,7 +10,8 @@ import java.util.List;
  * @param holders the holders in the order of their tokens
  * @param waiters the first waiters in queue order
  * @param waiterCount the number of all waiters
- * @param delayRemainingNanos the remaining time of the lock-delay, during which nobody is granted the lock, in ns of lease time; 0 if there is none
+ * @param delayRemainingNanos the remaining time of the lock-delay, during which nobody is granted the lock, in ns of
+ *     lease time; 0 if there is none
  */
 public record LockView(
         LockName name, List<HoldView> holders, List<WaiterView> waiters, int waiterCount, long delayRemainingNanos) {

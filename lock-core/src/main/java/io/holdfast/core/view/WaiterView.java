@@ -11,7 +11,8 @@ import io.holdfast.core.model.LeaseOwner;
  * @param label who that is, for people; may be empty
  * @param logIndex the index of the entry that queued it
  * @param waitedNanos the time in the queue, in ns of lease time, ≥ 0
- * @param waitRemainingNanos the remaining time until it leaves the queue, in ns of lease time, ≥ 0; {@link Bounds#WAIT_FOREVER} for no limit
+ * @param waitRemainingNanos the remaining time until it leaves the queue, in ns of lease time, ≥ 0;
+ *     {@link Bounds#WAIT_FOREVER} for no limit
  * @param leaseRemainingNanos the remaining time of its lease, in ns of lease time, ≥ 0. Each retry renews the lease
  * @param terms the requested mode, value and lock-delay
  */

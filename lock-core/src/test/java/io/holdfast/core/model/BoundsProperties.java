@@ -62,7 +62,10 @@ class BoundsProperties {
         }
     }
 
-    /** Lengths around the limits of 256 and 512 bytes, with one to four bytes for each character, and with forbidden characters. */
+    /**
+     * Lengths around the limits of 256 and 512 bytes, with one to four bytes for each character, and with forbidden
+     * characters.
+     */
     @Provide
     Arbitrary<String> texts() {
         Arbitrary<String> parts = Arbitraries.of(

@@ -33,9 +33,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds out who sends a request: by an access token, a client certificate, or the secret of the nodes. Thread safe.
  *
- * <p>The node that receives a request checks its permissions. It forwards the request to the leader together with the name of the principal, which the leader checks again.
- * It also names the revision of the permissions that it has used. If the leader has newer ones, the node waits for them
- * and checks the request again, so that forwarding never adds a right.
+ * <p>The node that receives a request checks its permissions. It forwards the request to the leader together with the
+ * name of the principal, which the leader checks again. It also names the revision of the permissions that it has used.
+ * If the leader has newer ones, the node waits for them and checks the request again, so that forwarding never adds a
+ * right.
  */
 public final class AccessControl {
     /** Marks a request that another node forwards. */
@@ -169,8 +170,8 @@ public final class AccessControl {
      *
      * @param headers the headers of the request
      * @param tls the encrypted connection; null if it is not encrypted
-     * @throws ApiException if the credentials are not valid, if there are none but requests need some, or with {@link
-     *     ErrorReason#NO_LEADER} if this node or the forwarding one does not know the permissions
+     * @throws ApiException if the credentials are not valid, if there are none but requests need some, or with
+     *     {@link ErrorReason#NO_LEADER} if this node or the forwarding one does not know the permissions
      */
     public Caller identify(Metadata headers, @Nullable SSLSession tls) {
         if (!canIdentify(headers, tls)) {
@@ -207,7 +208,10 @@ public final class AccessControl {
         return certified.orElse(Caller.ANYBODY);
     }
 
-    /** {@return whether another node has received the request from its client}. Without principals, nodes have no secret that proves it. */
+    /**
+     * {@return whether another node has received the request from its client}. Without principals, nodes have no secret
+     * that proves it.
+     */
     boolean isForwarded(Metadata headers, Caller caller) {
         return policy.nodeSecret().isEmpty()
                 ? headers.containsKey(FORWARDED_BY)

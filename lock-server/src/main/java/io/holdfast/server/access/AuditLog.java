@@ -32,9 +32,11 @@ import java.util.logging.LogRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a line of JSON for each administrative request, forced release and refusal. Each node records the requests that it received from clients. Thread safe.
+ * Writes a line of JSON for each administrative request, forced release and refusal. Each node records the requests
+ * that it received from clients. Thread safe.
  *
- * <p>A thread of its own writes the lines. If the disk is too slow for them, some are lost, and the next line says how many.
+ * <p>A thread of its own writes the lines. If the disk is too slow for them, some are lost, and the next line says how
+ * many.
  */
 public final class AuditLog implements AutoCloseable {
     /** Records nothing. */

@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that has arrived before the node knows the permissions. It starts as soon as the node knows them, or when it has
- * waited long enough to be refused. This object guards its fields and keeps the events of the call in order.
+ * A call that has arrived before the node knows the permissions. It starts as soon as the node knows them, or when it
+ * has waited long enough to be refused. This object guards its fields and keeps the events of the call in order.
  */
 final class DeferredCall<Q> extends ServerCall.Listener<Q> {
     /** Names the pool, because with up to two processors the default of Java 21 starts a thread for each task. */

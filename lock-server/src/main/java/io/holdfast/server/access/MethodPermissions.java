@@ -34,7 +34,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The permission that each method of the API needs. {@code docs/security.md} contains the same table, which a test compares. */
+/**
+ * The permission that each method of the API needs. {@code docs/security.md} contains the same table, which a test
+ * compares.
+ */
 public final class MethodPermissions {
     private static final Map<String, Rule> RULES = new HashMap<>();
 
@@ -141,7 +144,9 @@ public final class MethodPermissions {
         return !UNLIMITED.contains(method.getFullMethodName());
     }
 
-    /** {@return whether a node answers a method while it does not know the permissions, so that tools can explain why} */
+    /**
+     * {@return whether a node answers a method while it does not know the permissions, so that tools can explain why}
+     */
     public static boolean explainsOutage(MethodDescriptor<?, ?> method) {
         return Stream.of(ClusterServiceGrpc.getGetNodeStatusMethod(), ClusterServiceGrpc.getListNodeStatusesMethod())
                 .anyMatch(it -> it.getFullMethodName().equals(method.getFullMethodName()));
@@ -153,7 +158,10 @@ public final class MethodPermissions {
         return isReflection ? Rule.NONE : RULES.getOrDefault(method.getFullMethodName(), UNKNOWN);
     }
 
-    /** {@return the full names of the methods in the table, and the permission of each; PERMISSION_UNSPECIFIED if any caller can use it} */
+    /**
+     * {@return the full names of the methods in the table, and the permission of each; PERMISSION_UNSPECIFIED if any
+     * caller can use it}
+     */
     static Map<String, Permission> table() {
         Map<String, Permission> table = new HashMap<>();
         RULES.forEach((method, rule) -> table.put(method, rule.permission()));
@@ -164,7 +172,8 @@ public final class MethodPermissions {
      * What a method needs.
      *
      * @param permission the permission; PERMISSION_UNSPECIFIED for none
-     * @param prefixes the locks for which a request needs it: names or name prefixes. If it returns none, the caller needs the permission for any lock
+     * @param prefixes the locks for which a request needs it: names or name prefixes. If it returns none, the caller
+     *     needs the permission for any lock
      */
     record Rule(Permission permission, Function<Object, Collection<String>> prefixes) {
         static final Rule NONE = new Rule(Permission.PERMISSION_UNSPECIFIED, request -> List.of());

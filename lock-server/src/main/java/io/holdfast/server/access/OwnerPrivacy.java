@@ -15,9 +15,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hides the ids of owners and sessions from other clients. A client that knows such an id can release the locks of its owner.
+ * Hides the ids of owners and sessions from other clients. A client that knows such an id can release the locks of its
+ * owner.
  *
- * <p>An id is replaced by a part of its hash, so that the same owner can be recognized in several responses. Ids that the request itself contains stay: the client knows them.
+ * <p>An id is replaced by a part of its hash, so that the same owner can be recognized in several responses. Ids that
+ * the request itself contains stay: the client knows them.
  */
 final class OwnerPrivacy {
     private static final FieldDescriptor OWNER_ID = Owner.getDescriptor().findFieldByNumber(Owner.ID_FIELD_NUMBER);

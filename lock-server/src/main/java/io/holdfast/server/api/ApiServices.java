@@ -14,7 +14,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Creates the gRPC services for clients: requests are parsed strictly, converted to commands and routed to the leader. */
+/**
+ * Creates the gRPC services for clients: requests are parsed strictly, converted to commands and routed to the leader.
+ */
 public final class ApiServices {
     /** A client with a slow disk reads slowly. One that reads nothing for this time is gone. */
     private static final Duration BACKUP_TIMEOUT = Duration.ofSeconds(60);

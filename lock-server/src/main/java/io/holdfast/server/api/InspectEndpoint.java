@@ -192,7 +192,8 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
     /**
      * The holders of a lock at an earlier moment.
      *
-     * @param wallTimeMillis the leader's wall clock at the time of this read, in ms since 1970; 0 if log entries have no wall time
+     * @param wallTimeMillis the leader's wall clock at the time of this read, in ms since 1970; 0 if log entries have
+     *     no wall time
      */
     private record Past(HeldAt held, long wallTimeMillis) {}
 

@@ -16,7 +16,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call with one request that did not arrive as a gRPC stream of its own. It runs through the same interceptors and handler as such a call.
+ * A call with one request that did not arrive as a gRPC stream of its own. It runs through the same interceptors and
+ * handler as such a call.
  *
  * @param <Q> type of the request
  * @param <A> type of the responses
@@ -35,7 +36,10 @@ public final class LocalCall<Q, A> extends ServerCall<Q, A> {
      * @param <A> type of the responses
      */
     public interface Receiver<A> {
-        /** {@return whether the client reads fast enough; a stream of responses pauses otherwise, until {@link LocalCall#ready()}} */
+        /**
+         * {@return whether the client reads fast enough; a stream of responses pauses otherwise, until
+         * {@link LocalCall#ready()}}
+         */
         default boolean isReady() {
             return true;
         }
@@ -54,7 +58,8 @@ public final class LocalCall<Q, A> extends ServerCall<Q, A> {
      * @param parent the context in which it runs
      * @param connection the attributes of the client's connection: its address and its TLS session
      * @param receiver receives the responses
-     * @param closer tells the handler that the call is over. The handler of a stream expects this only after {@link #start} has returned.
+     * @param closer tells the handler that the call is over. The handler of a stream expects this only after
+     *     {@link #start} has returned.
      */
     public LocalCall(
             ServerMethodDefinition<Q, A> method,

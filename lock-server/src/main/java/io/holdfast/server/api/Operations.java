@@ -15,7 +15,8 @@ import java.util.concurrent.CompletionStage;
 /**
  * Operations on the node and the cluster. Thread safe. Only {@link #openBackup} blocks.
  *
- * <p>A failed operation ends with an {@link OperationRefusedException}, which had no effect, or with a {@link NoAnswerException}, which says whether it may have had one.
+ * <p>A failed operation ends with an {@link OperationRefusedException}, which had no effect, or with a
+ * {@link NoAnswerException}, which says whether it may have had one.
  */
 public interface Operations {
     /** {@return the health of this node} */
@@ -31,7 +32,8 @@ public interface Operations {
     CompletionStage<List<Cluster.Member>> addMember(Cluster.Member member, Duration catchUp);
 
     /**
-     * Removes a member. This node must be the leader. If it is to remove itself, it transfers leadership and fails with {@link NoAnswerException.Why#NOT_LEADER}, so that the new leader does it.
+     * Removes a member. This node must be the leader. If it is to remove itself, it transfers leadership and fails with
+     * {@link NoAnswerException.Why#NOT_LEADER}, so that the new leader does it.
      *
      * @param nodeId the member
      * @return the remaining members

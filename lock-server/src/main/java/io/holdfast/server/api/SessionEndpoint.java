@@ -229,7 +229,8 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
     }
 
     /**
-     * A stream on which a client renews leases. Each message is one renewal; an open stream without messages renews nothing.
+     * A stream on which a client renews leases. Each message is one renewal; an open stream without messages renews
+     * nothing.
      *
      * <p>This object guards its fields and the calls of {@code client}, which is not thread safe.
      */

@@ -36,7 +36,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Answers invalid requests with errors of the public API. By default, gRPC answers a request that it cannot parse with an internal error without a reason.
+ * Answers invalid requests with errors of the public API. By default, gRPC answers a request that it cannot parse with
+ * an internal error without a reason.
  *
  * <p>The parser throws the error inside of the chain of interceptors, and the interceptor ends the call with it.
  */

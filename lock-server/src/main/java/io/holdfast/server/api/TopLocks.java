@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Ranks the locks of this node's state. All callers share one result for two seconds.
  *
- * <p>No log entry can be applied while the state is read. So this reads it in small steps, and pauses after each one for as long as the step has taken.
+ * <p>No log entry can be applied while the state is read. So this reads it in small steps, and pauses after each one
+ * for as long as the step has taken.
  */
 final class TopLocks {
     static final int MAX_SIZE = 100;

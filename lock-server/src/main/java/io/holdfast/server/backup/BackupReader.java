@@ -17,9 +17,11 @@ import java.util.zip.ZipInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and verifies a backup file: it must contain exactly the entries that its manifest names, with the same sizes and checksums.
+ * Reads and verifies a backup file: it must contain exactly the entries that its manifest names, with the same sizes
+ * and checksums.
  *
- * <p>Reads the ZIP file from its beginning, entry by entry. The directory at its end must have the same number of entries.
+ * <p>Reads the ZIP file from its beginning, entry by entry. The directory at its end must have the same number of
+ * entries.
  */
 public final class BackupReader {
     private static final int BUFFER_BYTES = 64 << 10;
@@ -102,7 +104,10 @@ public final class BackupReader {
         }
     }
 
-    /** {@return the number of entries in the directory. A file that is incomplete or has additional bytes has no directory at its end} */
+    /**
+     * {@return the number of entries in the directory. A file that is incomplete or has additional bytes has no
+     * directory at its end}
+     */
     private int directorySize() throws IOException {
         if (!Files.isReadable(file) || Files.isDirectory(file)) {
             throw refused("is not a file that can be read");

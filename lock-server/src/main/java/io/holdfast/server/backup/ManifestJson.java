@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Converts manifests to and from JSON, with 64-bit numbers as strings. Refuses a manifest with missing, unknown or invalid fields. */
+/**
+ * Converts manifests to and from JSON, with 64-bit numbers as strings. Refuses a manifest with missing, unknown or
+ * invalid fields.
+ */
 final class ManifestJson {
     private static final JsonMapper MAPPER = JsonMapper.builder()
             .enable(DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY)

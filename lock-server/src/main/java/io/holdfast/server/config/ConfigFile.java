@@ -65,7 +65,8 @@ public final class ConfigFile {
     }
 
     /**
-     * Reads and checks a file for a command that starts no node. It accepts an open Raft port, because {@code holdfast certs} must work before the port has certificates.
+     * Reads and checks a file for a command that starts no node. It accepts an open Raft port, because {@code holdfast
+     * certs} must work before the port has certificates.
      *
      * @param file the file; relative paths in it start at its own folder
      * @return the configuration, including defaults
@@ -179,7 +180,10 @@ public final class ConfigFile {
                 ConfigKeys.TLS_CERTIFICATE);
     }
 
-    /** Refuses a Raft port that other machines can use without a certificate, unless the file says that this is intended. */
+    /**
+     * Refuses a Raft port that other machines can use without a certificate, unless the file says that this is
+     * intended.
+     */
     private void refuseOpenRaftPort() {
         boolean isChangingToTls = top.isSet(ConfigKeys.TLS_RAFT.name())
                 && value(ConfigKeys.TLS_CA).isPresent();
@@ -197,7 +201,10 @@ public final class ConfigFile {
         }
     }
 
-    /** Whether the first release could read this file. Such a file must keep working, so its node only warns of an open Raft port. */
+    /**
+     * Whether the first release could read this file. Such a file must keep working, so its node only warns of an open
+     * Raft port.
+     */
     private boolean isForFirstRelease() {
         return keys.stream().map(ConfigKey::name).filter(top::isSet).allMatch(FIRST_RELEASE::contains);
     }

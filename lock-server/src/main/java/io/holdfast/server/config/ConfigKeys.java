@@ -14,9 +14,11 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * All keys of the configuration file, in the order of {@code config/holdfast.yaml}: type, default, allowed values and explanation.
+ * All keys of the configuration file, in the order of {@code config/holdfast.yaml}: type, default, allowed values and
+ * explanation.
  *
- * <p>The parser, its error messages and {@code config/holdfast.yaml} follow from these declarations. After a change here, a test fails and writes the new {@code holdfast.yaml}.
+ * <p>The parser, its error messages and {@code config/holdfast.yaml} follow from these declarations. After a change
+ * here, a test fails and writes the new {@code holdfast.yaml}.
  */
 public final class ConfigKeys {
     // Each declaration below adds its key.

@@ -105,7 +105,8 @@ public final class DoorEndpoint implements BindableService {
      * Executes commands on the leader.
      *
      * @param commands the encoded commands
-     * @return their encoded replies; or a failure, which has one of the reasons of the public API. Unless the reason says that there was no effect, each of the commands may have had one
+     * @return their encoded replies; or a failure, which has one of the reasons of the public API. Unless the reason
+     *     says that there was no effect, each of the commands may have had one
      */
     CompletionStage<List<Bytes>> execute(List<Bytes> commands) {
         CompletableFuture<List<Bytes>> replies = new CompletableFuture<>();

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Submits the commands of one connection in their order, also if the leader changes. Thread safe.
  *
- * <p>If this node leads, it gets each command at once, so that all commands that a client has sent share a log entry. Otherwise they are sent to the leader, and later ones wait until it has answered. They are then sent together.
+ * <p>If this node leads, it gets each command at once, so that all commands that a client has sent share a log entry.
+ * Otherwise they are sent to the leader, and later ones wait until it has answered. They are then sent together.
  *
  * <p>If the outcome of a command is unknown, no further commands are submitted: the connection is about to be closed.
  */

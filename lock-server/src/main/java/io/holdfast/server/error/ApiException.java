@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Ends a request with an error of the public API. {@link StatusMapper} converts it to a gRPC status. Has no stack trace, because it is no bug. */
+/**
+ * Ends a request with an error of the public API. {@link StatusMapper} converts it to a gRPC status. Has no stack
+ * trace, because it is no bug.
+ */
 public final class ApiException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

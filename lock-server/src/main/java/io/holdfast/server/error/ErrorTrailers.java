@@ -9,7 +9,9 @@ import com.google.rpc.Status;
 /**
  * Shortens errors that do not fit into the trailers of a response.
  *
- * <p>By default, clients refuse trailers above 8 KiB and report {@code INTERNAL} instead of the error. The trailers contain the message twice: as text, where each byte of a character outside of ASCII takes three bytes, and in Base64 as part of the details.
+ * <p>By default, clients refuse trailers above 8 KiB and report {@code INTERNAL} instead of the error. The trailers
+ * contain the message twice: as text, where each byte of a character outside of ASCII takes three bytes, and in Base64
+ * as part of the details.
  */
 final class ErrorTrailers {
     /** Limit for message and details together. The rest is for header names and for headers that proxies add. */
@@ -23,7 +25,8 @@ final class ErrorTrailers {
     /**
      * Shortens an error if necessary.
      *
-     * @return an error with the same code and reason; long texts end with an ellipsis, and the last of many violations are omitted
+     * @return an error with the same code and reason; long texts end with an ellipsis, and the last of many violations
+     *     are omitted
      */
     static Status fitting(Status error) {
         return bytes(error) <= MAX_BYTES ? error : shortened(error);

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * clients have not read yet (invariant I8). Thread safe.
  *
  * <p>Calls that keep or return a lock have an account of their own, so that holders keep their leases under overload.
- * Open streams have a third one. Forwarded commands of doors can be renewals too, so they have a reserve for the time in
- * which the ordinary account is full. Watches and backups limit their number and their responses themselves.
+ * Open streams have a third one. Forwarded commands of doors can be renewals too, so they have a reserve for the time
+ * in which the ordinary account is full. Watches and backups limit their number and their responses themselves.
  */
 final class CallMemory implements ServerInterceptor {
     /** The objects of gRPC, the router and the proposer for one call. */
@@ -58,7 +58,10 @@ final class CallMemory implements ServerInterceptor {
         }
     }
 
-    /** Creates accounts of this size for ordinary calls and for streams, and of half as much for calls that keep or return a lock. */
+    /**
+     * Creates accounts of this size for ordinary calls and for streams, and of half as much for calls that keep or
+     * return a lock.
+     */
     CallMemory(long maxBytes) {
         ordinary = new Account(maxBytes, new AtomicLong());
         keeping = new Account(maxBytes / 2, new AtomicLong());
@@ -184,7 +187,9 @@ final class CallMemory implements ServerInterceptor {
             this.ofCall = type == MethodType.UNARY ? account : streams;
         }
 
-        /** A call that is refused at once is not counted: nobody reports its end to a listener that did not exist yet. */
+        /**
+         * A call that is refused at once is not counted: nobody reports its end to a listener that did not exist yet.
+         */
         synchronized void started() {
             isCounting = !isClosed;
             add(ofCall, callBytes);

@@ -34,7 +34,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Serves streams that carry many calls, which is how Java clients send their calls. Each call runs through the same interceptors and handler as a call of its own.
+ * Serves streams that carry many calls, which is how Java clients send their calls. Each call runs through the same
+ * interceptors and handler as a call of its own.
  */
 final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
     /** Clients accept messages of 4 MiB by default, and a single answer can have 2 MiB. */
@@ -53,7 +54,8 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
      *
      * @param services the services that clients can call, including their interceptors
      * @param maxCalls maximum number of calls under way on one stream; then the stream is not read
-     * @param sender the thread on which the store gives its answers: a task that it runs later can send several of them together
+     * @param sender the thread on which the store gives its answers: a task that it runs later can send several of them
+     *     together
      */
     CallStreams(List<ServerServiceDefinition> services, int maxCalls, Executor sender) {
         this.maxCalls = maxCalls;
@@ -88,7 +90,10 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
         streams.forEach(Stream::onCompleted);
     }
 
-    /** One stream. This object guards all fields except {@code calls}, and the methods of {@code client}, which is not thread safe. */
+    /**
+     * One stream. This object guards all fields except {@code calls}, and the methods of {@code client}, which is not
+     * thread safe.
+     */
     private final class Stream implements StreamObserver<Calls> {
         private final ServerCallStreamObserver<CallAnswers> client;
         private final Context context = Context.current();
@@ -182,7 +187,10 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
             message.clear();
         }
 
-        /** Reads the next message if there are not too many calls and the client reads its answers, or ends the stream if there is nothing left to do. */
+        /**
+         * Reads the next message if there are not too many calls and the client reads its answers, or ends the stream
+         * if there is nothing left to do.
+         */
         private synchronized void proceed() {
             if (isOver || client.isCancelled()) {
                 return;

@@ -59,7 +59,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The gRPC server of a node. Clients use it, and other nodes forward requests to it.
  *
- * <p>It handles requests on the threads of the connections. Nothing blocks there, except that reading the TTL of a session can wait while a log entry is applied.
+ * <p>It handles requests on the threads of the connections. Nothing blocks there, except that reading the TTL of a
+ * session can wait while a log entry is applied.
  */
 public final class GrpcDoor {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcDoor.class);
@@ -83,7 +84,9 @@ public final class GrpcDoor {
     /** A client has this time for its first byte, and again for the rest of the handshake. */
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Maximum size of the commands that another node forwards for a door. One command can exceed the limit for clients. */
+    /**
+     * Maximum size of the commands that another node forwards for a door. One command can exceed the limit for clients.
+     */
     private static final int MAX_FORWARDED_BYTES = 4 << 20;
 
     private static final int MAX_HEADER_BYTES = 16 << 10;
@@ -195,7 +198,9 @@ public final class GrpcDoor {
         setServing(false);
     }
 
-    /** Counts the connections that end before their handshake. gRPC does not tell whether its time limit was the reason. */
+    /**
+     * Counts the connections that end before their handshake. gRPC does not tell whether its time limit was the reason.
+     */
     private static final class MissingHandshakes extends ServerTransportFilter {
         private final PortCounts counts;
 

@@ -27,7 +27,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 
-/** The gRPC services of a node without a port, for tests of applications with a store in memory. They use the same code as a real node. */
+/**
+ * The gRPC services of a node without a port, for tests of applications with a store in memory. They use the same code
+ * as a real node.
+ */
 public final class InMemoryDoor {
     private static final String NODE = "memory";
     private static final GrpcConfig GRPC =

@@ -16,7 +16,8 @@ import java.util.Set;
 /**
  * Refuses requests that the page of another site makes in the browser of a user.
  *
- * <p>Such a page can send requests to every address that the browser reaches, also to a node on the same machine. It cannot change the headers that are checked here.
+ * <p>Such a page can send requests to every address that the browser reaches, also to a node on the same machine. It
+ * cannot change the headers that are checked here.
  */
 final class BrowserGuard {
     private static final Set<String> OTHER_SITES = Set.of("cross-site", "same-site");
@@ -24,7 +25,8 @@ final class BrowserGuard {
     private BrowserGuard() {}
 
     /**
-     * Checks the host of a request. After a change of its DNS record, the page of another site can reach this machine under the name of that site, and the browser then regards both as the same site.
+     * Checks the host of a request. After a change of its DNS record, the page of another site can reach this machine
+     * under the name of that site, and the browser then regards both as the same site.
      *
      * @param local the address at which the request arrived
      */

@@ -49,7 +49,10 @@ public final class HttpDoor implements AutoCloseable {
 
     private static final int THREADS = 2;
 
-    /** All requests that have not been answered yet must fit into the memory of this many requests of the maximum size, and into 32 MiB. */
+    /**
+     * All requests that have not been answered yet must fit into the memory of this many requests of the maximum size,
+     * and into 32 MiB.
+     */
     private static final int MAX_LARGE_REQUESTS = 64;
 
     private static final int IDLE_SECONDS = 75;

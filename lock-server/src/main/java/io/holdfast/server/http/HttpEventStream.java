@@ -35,7 +35,8 @@ final class HttpEventStream extends ApiExchange {
     private boolean hasBegun;
 
     /**
-     * A message of a watch, and its events as text. Watches with the same filter get the same message, one after the other.
+     * A message of a watch, and its events as text. Watches with the same filter get the same message, one after the
+     * other.
      *
      * @param message the encoded message, which is compared by its identity
      */
@@ -61,7 +62,8 @@ final class HttpEventStream extends ApiExchange {
     /**
      * Lets a watch continue after the last event that its client has received.
      *
-     * @param id the id of the event, LOGINDEX.NUMBER; or LOGINDEX, if the client has received all events up to that index
+     * @param id the id of the event, LOGINDEX.NUMBER; or LOGINDEX, if the client has received all events up to that
+     *     index
      */
     static void resume(Message.Builder request, String id) {
         Matcher position = EVENT_ID.matcher(id);

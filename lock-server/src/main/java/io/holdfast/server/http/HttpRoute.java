@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
  * The HTTP form of one method of the gRPC API. Reads are GET with query parameters, changes are POST with a JSON body.
  *
  * @param method GET or POST
- * @param path the path, without parameters: names of locks are never part of it, because proxies change some of their characters there
+ * @param path the path, without parameters: names of locks are never part of it, because proxies change some of their
+ *     characters there
  * @param rpc the gRPC method
  */
 record HttpRoute(HttpMethod method, String path, MethodDescriptor<?, ?> rpc) {

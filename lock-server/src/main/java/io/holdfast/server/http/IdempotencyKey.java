@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Lets HTTP clients repeat a change by sending the same text in the header {@code Idempotency-Key}, instead of a {@link RequestTag}. */
+/**
+ * Lets HTTP clients repeat a change by sending the same text in the header {@code Idempotency-Key}, instead of a
+ * {@link RequestTag}.
+ */
 final class IdempotencyKey {
     static final String HEADER = "idempotency-key";
 

@@ -14,7 +14,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 
-/** The console for browsers and the description of the API, from the class path. Keeps each file in memory after its first use. Thread safe. */
+/**
+ * The console for browsers and the description of the API, from the class path. Keeps each file in memory after its
+ * first use. Thread safe.
+ */
 final class StaticFiles {
     /** Neither a hidden file nor a way out of the folder. */
     private static final Pattern PATH = Pattern.compile("(/[A-Za-z0-9_-][A-Za-z0-9_.-]*){1,4}");

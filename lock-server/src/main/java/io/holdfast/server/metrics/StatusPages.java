@@ -14,8 +14,10 @@ import java.util.stream.Collectors;
  *
  * <ul>
  *   <li>{@code /metrics}: all metrics in the text format of Prometheus
- *   <li>{@code /readyz}, {@code /healthz} and {@code /health}: the health as JSON, with status 200 while the node serves requests and 503 otherwise
- *   <li>{@code /livez}: the same, always with status 200, because a restart would not help a node that waits for the others
+ *   <li>{@code /readyz}, {@code /healthz} and {@code /health}: the health as JSON, with status 200 while the node
+ *       serves requests and 503 otherwise
+ *   <li>{@code /livez}: the same, always with status 200, because a restart would not help a node that waits for the
+ *       others
  * </ul>
  */
 public final class StatusPages {

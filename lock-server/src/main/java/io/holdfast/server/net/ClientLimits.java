@@ -14,7 +14,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Limits for each client, so that one of them cannot take the place of all others. Apply to all ports of this node together. Thread safe. */
+/**
+ * Limits for each client, so that one of them cannot take the place of all others. Apply to all ports of this node
+ * together. Thread safe.
+ */
 public final class ClientLimits {
     /** No limits. */
     public static final ClientLimits NONE = new ClientLimits(Optional.empty(), Optional.empty(), System::nanoTime);
@@ -59,7 +62,8 @@ public final class ClientLimits {
      * Creates limits.
      *
      * @param maxConnections for each address; empty for no limit
-     * @param maxRequests for each principal in one second, or for each address if the client has no credentials; empty for no limit
+     * @param maxRequests for each principal in one second, or for each address if the client has no credentials; empty
+     *     for no limit
      * @param nanoTime the monotonic clock
      */
     public ClientLimits(Optional<Integer> maxConnections, Optional<Integer> maxRequests, LongSupplier nanoTime) {

@@ -15,9 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server socket that passes a connection to the server only when its first bytes have arrived. Until then, the accepting thread owns it.
+ * A server socket that passes a connection to the server only when its first bytes have arrived. Until then, the
+ * accepting thread owns it.
  *
- * <p>gRPC sets up HTTP/2 for each connection that it receives, on the threads that also serve requests. Thousands of silent connections would delay those requests. In HTTP/2 and in TLS the client sends first, so the handshake is not delayed.
+ * <p>gRPC sets up HTTP/2 for each connection that it receives, on the threads that also serve requests. Thousands of
+ * silent connections would delay those requests. In HTTP/2 and in TLS the client sends first, so the handshake is not
+ * delayed.
  */
 public final class DeferringServerChannel extends LimitedServerChannel {
     private static final Logger LOG = LoggerFactory.getLogger(DeferringServerChannel.class);

@@ -67,7 +67,10 @@ public class LimitedServerChannel extends NioServerSocketChannel {
         return true;
     }
 
-    /** Receives a connection that is within the limits, on the accepting thread. The connection counts against the limits until it is closed. */
+    /**
+     * Receives a connection that is within the limits, on the accepting thread. The connection counts against the
+     * limits until it is closed.
+     */
     void onAdmitted(SocketChannel socket) {
         serve(socket);
     }

@@ -26,7 +26,10 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Restores a backup into the data folder of a node before its first start. All members of the new cluster must restore the same backup. */
+/**
+ * Restores a backup into the data folder of a node before its first start. All members of the new cluster must restore
+ * the same backup.
+ */
 public final class BackupRestorer {
     /** Inside of the data folder, and therefore on the same file system. */
     private static final String UNPACKED = "restore.new";

@@ -22,7 +22,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The data folder of a node, locked for this process until it is closed. The file {@code identity} says to which node it belongs. */
+/**
+ * The data folder of a node, locked for this process until it is closed. The file {@code identity} says to which node
+ * it belongs.
+ */
 final class DataFolder implements AutoCloseable {
     /** The newest layout of the folder that this version can read. */
     private static final int FORMAT = 1;
@@ -31,7 +34,9 @@ final class DataFolder implements AutoCloseable {
     private static final String IDENTITY = "identity";
     private static final String NEW_IDENTITY = "identity.new";
 
-    /** Files that a folder without an identity can contain: from an interrupted first start, or from the file system. */
+    /**
+     * Files that a folder without an identity can contain: from an interrupted first start, or from the file system.
+     */
     static final Set<String> HARMLESS = Set.of(LOCK, NEW_IDENTITY, "lost+found");
 
     private static final DateTimeFormatter ASIDE =
@@ -48,7 +53,8 @@ final class DataFolder implements AutoCloseable {
     /**
      * Locks the folder, and assigns a new folder to this node.
      *
-     * @throws StartException if the folder cannot be used, another process uses it, it belongs to another node or cluster, or it contains other files
+     * @throws StartException if the folder cannot be used, another process uses it, it belongs to another node or
+     *     cluster, or it contains other files
      */
     static DataFolder open(ServerConfig config) throws StartException {
         try {
@@ -150,7 +156,8 @@ final class DataFolder implements AutoCloseable {
      * Renames the folder, so that the node can start with a new one. Deletes nothing.
      *
      * @return the new name of the old folder; empty if there was nothing in it
-     * @throws StartException if another process uses the folder, it belongs to another node or cluster, or it cannot be renamed
+     * @throws StartException if another process uses the folder, it belongs to another node or cluster, or it cannot be
+     *     renamed
      */
     static Optional<Path> moveAside(ServerConfig config, Instant now) throws StartException {
         Path folder = config.data();

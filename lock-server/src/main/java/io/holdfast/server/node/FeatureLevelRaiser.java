@@ -17,10 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the feature level of the cluster when all members know and permit a higher one. Runs on the leader, on the timer's thread. Older versions cannot read the log after that, so a member that does not answer prevents the change.
+ * Raises the feature level of the cluster when all members know and permit a higher one. Runs on the leader, on the
+ * timer's thread. Older versions cannot read the log after that, so a member that does not answer prevents the change.
  *
- * <p>If all heaps carry more than the default memory limit, the cluster starts with the limit that fits the smallest one.
- * A large cluster therefore keeps granting locks when an upgrade introduces the limit.
+ * <p>If all heaps carry more than the default memory limit, the cluster starts with the limit that fits the smallest
+ * one. A large cluster therefore keeps granting locks when an upgrade introduces the limit.
  */
 final class FeatureLevelRaiser {
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelRaiser.class);

@@ -14,7 +14,10 @@ import java.util.function.Supplier;
  *
  * <p>The age counts from the last moment at which this node had applied everything that the cluster had committed.
  *
- * <p>In a cluster of four or more members, a follower and an old leader can lose contact with the others together. Such a leader continues until it notices that it has no majority, but it cannot commit anything. So its messages only prove that it was up to date at its last commit, or, if that is longer ago, before the time for which a leader can continue without a majority.
+ * <p>In a cluster of four or more members, a follower and an old leader can lose contact with the others together. Such
+ * a leader continues until it notices that it has no majority, but it cannot commit anything. So its messages only
+ * prove that it was up to date at its last commit, or, if that is longer ago, before the time for which a leader can
+ * continue without a majority.
  */
 final class Freshness {
     /** A longer time between two polls means that the process was frozen. The first messages after that can be old. */
@@ -27,7 +30,10 @@ final class Freshness {
 
     private static final long OBSERVATION_NANOS = Duration.ofMillis(100).toNanos();
 
-    /** Number of election timeouts for which a Ratis leader can continue without a majority: it checks only after a timeout without events, and then accepts answers that are one timeout old. */
+    /**
+     * Number of election timeouts for which a Ratis leader can continue without a majority: it checks only after a
+     * timeout without events, and then accepts answers that are one timeout old.
+     */
     private static final int TIMEOUTS_WITHOUT_MAJORITY = 3;
 
     private final Supplier<Optional<ClusterProgress>> progress;
@@ -94,7 +100,8 @@ final class Freshness {
     }
 
     /**
-     * Returns the time for which this node has had no contact with its leader, or has been behind it. In contrast to {@link #ageMillis}, this trusts the leader.
+     * Returns the time for which this node has had no contact with its leader, or has been behind it. In contrast to
+     * {@link #ageMillis}, this trusts the leader.
      *
      * @return ms since this node had everything that the leader reported; empty if it never had since the start
      */

@@ -16,7 +16,9 @@ import java.util.OptionalLong;
 /**
  * Decides whether a node is healthy, and lists its problems.
  *
- * <p>A node serves requests while it can answer them correctly: it takes part in the cluster, knows a leader, has contact with it (or with a majority, if it is the leader itself), and its state was up to date at most a few seconds ago.
+ * <p>A node serves requests while it can answer them correctly: it takes part in the cluster, knows a leader, has
+ * contact with it (or with a majority, if it is the leader itself), and its state was up to date at most a few seconds
+ * ago.
  */
 final class HealthRule {
     /** Longer than an election takes. */

@@ -55,7 +55,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One node of a cluster. Starts data folder, Raft, proposer and gRPC server in this order, and stops them in the reverse order. */
+/**
+ * One node of a cluster. Starts data folder, Raft, proposer and gRPC server in this order, and stops them in the
+ * reverse order.
+ */
 public final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
@@ -409,7 +412,10 @@ public final class Node implements AutoCloseable {
         wasHeapTooSmall = tooSmall.isPresent();
     }
 
-    /** Stops the node: answers the present requests, transfers leadership and closes all parts. Takes less than five seconds. If another thread is closing the node, waits for it. */
+    /**
+     * Stops the node: answers the present requests, transfers leadership and closes all parts. Takes less than five
+     * seconds. If another thread is closing the node, waits for it.
+     */
     @Override
     public void close() {
         if (isStopping.compareAndSet(false, true)) {

@@ -35,7 +35,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Executes operations on the cluster with Raft. Only one change of the members or the leader runs at a time. Thread safe. */
+/**
+ * Executes operations on the cluster with Raft. Only one change of the members or the leader runs at a time. Thread
+ * safe.
+ */
 final class NodeOperations implements Operations, AutoCloseable {
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(5);

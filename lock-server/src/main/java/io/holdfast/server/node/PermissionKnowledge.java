@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
  * Decides whether a node that has started knows the permissions of its cluster (invariant I9).
  *
  * <p>It knows them when it has caught up with a leader. A node that finds no leader also knows them if it has data and
- * neither its state nor the rest of its log has ever had a principal. Such a cluster keeps its stale reads in an outage.
+ * neither its state nor the rest of its log has ever had a principal. Such a cluster keeps its stale reads in an
+ * outage.
  */
 final class PermissionKnowledge implements BooleanSupplier {
     private static final Logger LOG = LoggerFactory.getLogger(PermissionKnowledge.class);

@@ -13,7 +13,8 @@ import java.util.logging.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the messages that gRPC logs with {@code java.util.logging} to the log of the node: one line without a stack trace, and the same message at most once a minute.
+ * Writes the messages that gRPC logs with {@code java.util.logging} to the log of the node: one line without a stack
+ * trace, and the same message at most once a minute.
  *
  * <p>Killed clients, port scanners and monitoring probes are normal, but gRPC would log a stack trace for many of them.
  */

@@ -39,7 +39,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects Raft with the other parts of the node, in both directions. They are created one after the other but need each other, so this object receives them later. Until then it answers that the node is starting. Thread safe.
+ * Connects Raft with the other parts of the node, in both directions. They are created one after the other but need
+ * each other, so this object receives them later. Until then it answers that the node is starting. Thread safe.
  */
 final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener, FatalListener {
     private static final Logger LOG = LoggerFactory.getLogger(RaftConnector.class);

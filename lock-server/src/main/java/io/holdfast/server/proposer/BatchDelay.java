@@ -5,7 +5,11 @@ import java.time.Duration;
 /**
  * Decides how long to delay the next log entry so that more commands can join it. Not thread safe.
  *
- * <p>The cost of an entry hardly depends on its size, and callers that were just answered often send their next request at once. Without a delay, the callers would split into two halves that take turns, and each entry would be half full. So an entry waits until as many commands are there as the previous entry answered and left waiting, but not longer than the previous entry took. A single caller never waits. If a delay brings no further commands, the next attempts become rarer.
+ * <p>The cost of an entry hardly depends on its size, and callers that were just answered often send their next request
+ * at once. Without a delay, the callers would split into two halves that take turns, and each entry would be half full.
+ * So an entry waits until as many commands are there as the previous entry answered and left waiting, but not longer
+ * than the previous entry took. A single caller never waits. If a delay brings no further commands, the next attempts
+ * become rarer.
  */
 final class BatchDelay {
     private static final long MAX_DELAY_NANOS = Duration.ofMillis(10).toNanos();

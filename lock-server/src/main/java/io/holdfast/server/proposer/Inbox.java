@@ -9,7 +9,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations that wait for the next log entry, in the order of their arrival. Renewals come first, so that holders keep their leases under overload. Not thread safe.
+ * The operations that wait for the next log entry, in the order of their arrival. Renewals come first, so that holders
+ * keep their leases under overload. Not thread safe.
  */
 final class Inbox {
     /** Above this size of all waiting commands, only renewals are accepted, up to twice as much. */

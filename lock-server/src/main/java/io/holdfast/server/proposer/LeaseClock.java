@@ -3,12 +3,18 @@ package io.holdfast.server.proposer;
 import java.util.function.LongSupplier;
 
 /**
- * Computes the lease time of new log entries on the leader, from its monotonic clock. See "Lease time" in {@code docs/architecture.md}.
+ * Computes the lease time of new log entries on the leader, from its monotonic clock. See "Lease time" in
+ * {@code docs/architecture.md}.
  *
- * <p>A slow clock is always safe, a fast one never (invariant I3). So the clock starts after a grace period, ignores the part of a pause that exceeds one step, and ends with the leadership. Only the proposer uses it, with its lock held.
+ * <p>A slow clock is always safe, a fast one never (invariant I3). So the clock starts after a grace period, ignores
+ * the part of a pause that exceeds one step, and ends with the leadership. Only the proposer uses it, with its lock
+ * held.
  */
 final class LeaseClock {
-    /** Less than a commit takes. While leadership is being transferred, Raft refuses entries at once, possibly for seconds. */
+    /**
+     * Less than a commit takes. While leadership is being transferred, Raft refuses entries at once, possibly for
+     * seconds.
+     */
     private static final long MIN_TICK_GAP_NANOS = 2_000_000;
 
     private final LongSupplier nanoTime;
@@ -34,7 +40,8 @@ final class LeaseClock {
     }
 
     /**
-     * Returns the lease time for a new entry. A leader that was frozen must not expire all leases at once, so the part of a pause that exceeds one step never counts.
+     * Returns the lease time for a new entry. A leader that was frozen must not expire all leases at once, so the part
+     * of a pause that exceeds one step never counts.
      *
      * @return the lease time, in ns; never less than before
      */
@@ -50,7 +57,8 @@ final class LeaseClock {
     }
 
     /**
-     * Returns the time until the next tick. A tick is due when a lease ends, and at least once in each interval, so that a change of the leader loses at most that much lease time.
+     * Returns the time until the next tick. A tick is due when a lease ends, and at least once in each interval, so
+     * that a change of the leader loses at most that much lease time.
      *
      * @param deadlineNanos the lease time at which the next lease, wait or lock-delay ends
      * @param maxIntervalNanos the longest time between two entries, in ns

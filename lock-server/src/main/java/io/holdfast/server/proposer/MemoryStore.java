@@ -18,7 +18,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * A store in memory, for tests of applications: the real proposer and lock table without disk, network and threads. The test controls the time. Thread safe.
+ * A store in memory, for tests of applications: the real proposer and lock table without disk, network and threads. The
+ * test controls the time. Thread safe.
  *
  * <p>The calling thread executes and answers a command, or another thread that is executing one at that moment.
  */
@@ -97,7 +98,9 @@ public final class MemoryStore implements ReplicatedStore {
         return answer;
     }
 
-    /** Executes everything that is due. Afterwards all earlier commands are answered, except those that wait for a lock. */
+    /**
+     * Executes everything that is due. Afterwards all earlier commands are answered, except those that wait for a lock.
+     */
     private void work() {
         if (working.isHeldByCurrentThread()) {
             hasMore = true; // an answer has led to another command, which is executed next

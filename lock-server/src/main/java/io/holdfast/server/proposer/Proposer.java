@@ -32,9 +32,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the log entries of the leader: collects the commands of all connections while an entry is in flight, puts them into the next one with the present lease time, and creates an entry without commands (a tick) when a lease is due. See "The path of a request" and "Lease time" in {@code docs/architecture.md}.
+ * Creates the log entries of the leader: collects the commands of all connections while an entry is in flight, puts
+ * them into the next one with the present lease time, and creates an entry without commands (a tick) when a lease is
+ * due. See "The path of a request" and "Lease time" in {@code docs/architecture.md}.
  *
- * <p>Only one entry is in flight at a time. Several would not be faster, and Raft would not notice a lost majority while its log is never idle. If an entry takes longer than the election timeout, its callers are told that the outcome is unknown, and nothing new is accepted until the entry is decided.
+ * <p>Only one entry is in flight at a time. Several would not be faster, and Raft would not notice a lost majority
+ * while its log is never idle. If an entry takes longer than the election timeout, its callers are told that the
+ * outcome is unknown, and nothing new is accepted until the entry is decided.
  */
 public final class Proposer implements ReplicatedStore, ReplicaListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
@@ -227,7 +231,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     }
 
     /**
-     * Creates the next entry if it is time for one. Only the proposer's thread calls this, or a test or simulation instead of it.
+     * Creates the next entry if it is time for one. Only the proposer's thread calls this, or a test or simulation
+     * instead of it.
      *
      * @return the time until the next call, in ns, unless something arrives earlier
      */
@@ -398,7 +403,10 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         return deferred;
     }
 
-    /** Tells the inbox how many callers get an answer now and may send their next request. A client that was granted a lock after a wait is one of them, and one that was queued is not. */
+    /**
+     * Tells the inbox how many callers get an answer now and may send their next request. A client that was granted a
+     * lock after a wait is one of them, and one that was queued is not.
+     */
     private void expect(int callers) {
         lock.lock();
         try {

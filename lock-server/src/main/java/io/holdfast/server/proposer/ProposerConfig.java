@@ -8,7 +8,8 @@ import java.time.Duration;
  * @param tickMaxInterval longest time between two entries while leases exist
  * @param tickMaxStep largest step of the lease time between two entries
  * @param failoverGrace how long the lease time stands still after a change of the leader
- * @param watchdog how long an entry can take before its callers are told that the outcome is unknown: the longest election timeout
+ * @param watchdog how long an entry can take before its callers are told that the outcome is unknown: the longest
+ *     election timeout
  * @param maxEntryCommands maximum number of commands in an entry
  * @param maxEntryBytes maximum size of the commands in an entry; a larger command gets an entry of its own
  * @param maxQueuedCommands maximum number of waiting commands; more are refused

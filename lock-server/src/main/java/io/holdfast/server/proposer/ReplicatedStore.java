@@ -11,7 +11,8 @@ import java.util.function.Function;
 /**
  * The replicated lock table. Thread safe. Only {@link #readStale} blocks, while an entry is applied.
  *
- * <p>A failed operation ends with a {@link NoAnswerException}, which says whether it may have had an effect. Stages end on the thread for answers: do not block there.
+ * <p>A failed operation ends with a {@link NoAnswerException}, which says whether it may have had an effect. Stages end
+ * on the thread for answers: do not block there.
  */
 public interface ReplicatedStore {
     /**
@@ -44,7 +45,8 @@ public interface ReplicatedStore {
     CompletionStage<Answer<Outcome>> acquire(Command.Once acquire, Duration block);
 
     /**
-     * Reads the state on the leader. The result contains everything that was answered before this call: the read waits for the next log entry, which only the present leader can commit.
+     * Reads the state on the leader. The result contains everything that was answered before this call: the read waits
+     * for the next log entry, which only the present leader can commit.
      *
      * @param <T> type of the result
      * @param query reads the table and keeps no reference to it; must be quick, because no entry is applied meanwhile

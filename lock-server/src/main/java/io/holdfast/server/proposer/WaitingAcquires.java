@@ -16,7 +16,8 @@ import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The acquires that wait in the queue of a lock. They are answered when they get the lock, leave the queue, or have waited long enough. The queue itself is replicated, so no client loses its place if this node stops. Thread safe.
+ * The acquires that wait in the queue of a lock. They are answered when they get the lock, leave the queue, or have
+ * waited long enough. The queue itself is replicated, so no client loses its place if this node stops. Thread safe.
  */
 final class WaitingAcquires {
     /** The objects of a waiting request, and the copies of its command. Less than its call counts for. */
@@ -78,7 +79,8 @@ final class WaitingAcquires {
     }
 
     /**
-     * Finds the acquires that an entry has decided. An event only says which ones to check. The state says what happened to them, so the order of the events does not matter.
+     * Finds the acquires that an entry has decided. An event only says which ones to check. The state says what
+     * happened to them, so the order of the events does not matter.
      *
      * @param deliveries receives a task for each answer, which another thread runs
      */

@@ -33,7 +33,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Brings each request to the leader: to the store of this node if it leads, otherwise to the node of the leader.
  *
- * <p>While there is no leader, a request waits and is tried again, for at most {@code grpc.leader-wait}. A request that may have had an effect is never sent again from here, because only its client knows whether it still wants it. A request that another node forwarded is not forwarded again.
+ * <p>While there is no leader, a request waits and is tried again, for at most {@code grpc.leader-wait}. A request that
+ * may have had an effect is never sent again from here, because only its client knows whether it still wants it. A
+ * request that another node forwarded is not forwarded again.
  */
 public final class LeaderRouter {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderRouter.class);

@@ -153,7 +153,8 @@ public final class PeerForwarder implements AutoCloseable {
      * Forwards a request.
      *
      * @param options name the client of the request, see {@link io.holdfast.server.access.AccessControl#confirm}
-     * @return the response; or a failure: the error of the other node, {@link ErrorReason#NO_LEADER} if the request was certainly not sent, or {@link ErrorReason#OUTCOME_UNKNOWN}
+     * @return the response; or a failure: the error of the other node, {@link ErrorReason#NO_LEADER} if the request was
+     *     certainly not sent, or {@link ErrorReason#OUTCOME_UNKNOWN}
      */
     <Q, A> CompletionStage<A> forward(
             Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {

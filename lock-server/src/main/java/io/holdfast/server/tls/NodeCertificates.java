@@ -35,7 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate of a node, and the authorities that it trusts. When the files change, new connections use the new content; existing connections continue.
+ * The certificate of a node, and the authorities that it trusts. When the files change, new connections use the new
+ * content; existing connections continue.
  *
  * <p>Thread safe, except {@link #reloadIfChanged}.
  */
@@ -188,7 +189,9 @@ public final class NodeCertificates {
         return signature.verify(signed);
     }
 
-    /** Reads the files again if a second has passed, and uses them if they have changed. Only one thread may call it. */
+    /**
+     * Reads the files again if a second has passed, and uses them if they have changed. Only one thread may call it.
+     */
     public void reloadIfChanged() {
         if (System.nanoTime() - checkedNanos < CHECK_NANOS) {
             return;
@@ -256,7 +259,9 @@ public final class NodeCertificates {
         return grpcClientContext;
     }
 
-    /** {@return TLS for the connections between nodes; none if the configuration switches it off or names no authority} */
+    /**
+     * {@return TLS for the connections between nodes; none if the configuration switches it off or names no authority}
+     */
     public PeerTls raft() {
         RaftEncryption mode = config.get(ConfigKeys.TLS_RAFT);
         if (mode == RaftEncryption.INSECURE || config.get(ConfigKeys.TLS_CA).isEmpty()) {

@@ -11,9 +11,11 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The private key of a node and its certificate, which can be replaced while connections are being established. Thread safe.
+ * The private key of a node and its certificate, which can be replaced while connections are being established. Thread
+ * safe.
  *
- * <p>TLS asks for key and certificate separately. Each pair has its own alias, so that a handshake never gets the key of one pair and the certificate of another.
+ * <p>TLS asks for key and certificate separately. Each pair has its own alias, so that a handshake never gets the key
+ * of one pair and the certificate of another.
  */
 final class OwnKey extends X509ExtendedKeyManager {
     private volatile @Nullable Pair current;

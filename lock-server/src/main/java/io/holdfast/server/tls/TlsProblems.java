@@ -21,7 +21,10 @@ import javax.net.ssl.X509TrustManager;
 public final class TlsProblems {
     private TlsProblems() {}
 
-    /** {@return the problem if every program that reaches the Raft port can use it, and the configuration does not say that this is intended} */
+    /**
+     * {@return the problem if every program that reaches the Raft port can use it, and the configuration does not say
+     * that this is intended}
+     */
     public static Optional<Trouble> openRaftPort(ServerConfig config) {
         HostPort port = config.get(ConfigKeys.BIND_RAFT);
         if (config.get(ConfigKeys.TLS_RAFT) != RaftEncryption.OPTIONAL || port.isLoopback()) {

@@ -12,7 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last events that this node applied, up to a limit of their number and their size. The history of the lock table cannot serve watchers, because no entry is applied while it is read.
+ * The last events that this node applied, up to a limit of their number and their size. The history of the lock table
+ * cannot serve watchers, because no entry is applied while it is read.
  *
  * <p>Thread safe: the thread that applies entries adds events and never waits for a watcher.
  */
@@ -101,7 +102,10 @@ final class EventBuffer {
         return table.eventsAfter(0, 0) instanceof EventsAfter.TooOld old ? old.firstIndex() : 1;
     }
 
-    /** Adds the events after a log index from the history of a table, or returns false if it does not contain all of them. */
+    /**
+     * Adds the events after a log index from the history of a table, or returns false if it does not contain all of
+     * them.
+     */
     private boolean addHistory(LockTable table, long after) {
         if (table.featureLevel() < HISTORY_LEVEL) {
             return after == table.appliedIndex();
@@ -177,7 +181,10 @@ final class EventBuffer {
         return low;
     }
 
-    /** Creates the object at the first read, because nobody watches most events. All watchers then share its encoded form. */
+    /**
+     * Creates the object at the first read, because nobody watches most events. All watchers then share its encoded
+     * form.
+     */
     private PositionedEvent get(long sequence) {
         int slot = ring.slot(sequence + 1);
         PositionedEvent event = events[slot];

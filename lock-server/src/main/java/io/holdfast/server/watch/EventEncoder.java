@@ -1,7 +1,8 @@
 package io.holdfast.server.watch;
 
 /**
- * Encodes messages for watchers. A message consists of a head and events, each of which is encoded once for all watchers. The thread of the hub calls it.
+ * Encodes messages for watchers. A message consists of a head and events, each of which is encoded once for all
+ * watchers. The thread of the hub calls it.
  */
 public interface EventEncoder {
     /**

@@ -11,7 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Distributes events from the buffer to the watchers, in rounds. A round contains all events since the previous one, so the messages become larger when there is more to do. For the thread of the hub.
+ * Distributes events from the buffer to the watchers, in rounds. A round contains all events since the previous one, so
+ * the messages become larger when there is more to do. For the thread of the hub.
  */
 final class Fanout {
     private static final Logger LOG = LoggerFactory.getLogger(Fanout.class);

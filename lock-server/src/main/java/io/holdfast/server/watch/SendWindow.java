@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the memory for messages that wait in connections. For the thread of the hub.
  *
- * <p>Large messages are faster, but need more memory. When the limit is reached, further watchers wait until messages have been sent. If this takes too long because all connections are slow, small messages are allowed, so that fast watchers do not have to wait for slow ones.
+ * <p>Large messages are faster, but need more memory. When the limit is reached, further watchers wait until messages
+ * have been sent. If this takes too long because all connections are slow, small messages are allowed, so that fast
+ * watchers do not have to wait for slow ones.
  */
 final class SendWindow {
     static final int LARGE_BYTES = 32 << 10;

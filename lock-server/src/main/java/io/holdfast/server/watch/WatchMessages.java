@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the messages for watchers, once for all watchers with the same filter and position. For the thread of the hub. */
+/**
+ * Creates the messages for watchers, once for all watchers with the same filter and position. For the thread of the
+ * hub.
+ */
 final class WatchMessages {
     private static final int READ_EVENTS = 512;
     private static final int MAX_SHARED = 256;

@@ -12,7 +12,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Groups watchers by their filters, and finds the groups for an event without a search through all of them: by the name of the lock, and by its beginnings that are as long as a watched prefix. For the thread of the hub.
+ * Groups watchers by their filters, and finds the groups for an event without a search through all of them: by the name
+ * of the lock, and by its beginnings that are as long as a watched prefix. For the thread of the hub.
  */
 final class WatcherGroups {
     private final Map<EventFilter, Group> byFilter = new HashMap<>();

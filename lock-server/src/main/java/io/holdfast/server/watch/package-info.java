@@ -1,4 +1,7 @@
-/** Sends the events of locks and sessions to watchers: each event once, in the order of the log, from the state of this node. */
+/**
+ * Sends the events of locks and sessions to watchers: each event once, in the order of the log, from the state of this
+ * node.
+ */
 @NullMarked
 package io.holdfast.server.watch;
 

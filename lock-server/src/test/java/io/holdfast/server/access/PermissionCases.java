@@ -43,7 +43,10 @@ public final class PermissionCases {
                     : tokenOf(permission, "orders/");
         }
 
-        /** {@return the token of a principal with the same permission for other locks; empty if any caller can use the method} */
+        /**
+         * {@return the token of a principal with the same permission for other locks; empty if any caller can use the
+         * method}
+         */
         public Optional<String> otherToken() {
             return permission == PERMISSION_UNSPECIFIED ? Optional.empty() : Optional.of(tokenOf(permission, "stock/"));
         }

@@ -64,7 +64,10 @@ class ReadyConfigurationsTest {
         assertThat(config).usingRecursiveComparison().ignoringFields("file").isEqualTo(ConfigFile.load(minimal));
     }
 
-    /** If this fails after a change in {@link ConfigKeys}, copy {@code lock-server/target/holdfast.yaml} to {@code config}. */
+    /**
+     * If this fails after a change in {@link ConfigKeys}, copy {@code lock-server/target/holdfast.yaml} to
+     * {@code config}.
+     */
     @Test
     void the_reference_matches_the_declared_keys() throws Exception {
         String expected = reference();

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * No log entry stops a node (invariant I8): runs {@link ApplyFuzzer} with a small heap. The system properties {@code
- * holdfast.seed} and {@code holdfast.entries} choose other runs.
+ * No log entry stops a node (invariant I8): runs {@link ApplyFuzzer} with a small heap. The system properties
+ * {@code holdfast.seed} and {@code holdfast.entries} choose other runs.
  */
 class ApplyFuzzIT {
     @TempDir

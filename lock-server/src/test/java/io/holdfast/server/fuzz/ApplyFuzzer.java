@@ -22,8 +22,8 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Applies random log entries to two lock tables, of which one is often restored from its snapshot. Ends with exit code 1
- * if an entry exhausts the heap or takes too long, if a refused command changes a key, or if the tables differ.
+ * Applies random log entries to two lock tables, of which one is often restored from its snapshot. Ends with exit code
+ * 1 if an entry exhausts the heap or takes too long, if a refused command changes a key, or if the tables differ.
  *
  * <p>Arguments: the seed, the number of entries, the feature level, and the size of large strings.
  */

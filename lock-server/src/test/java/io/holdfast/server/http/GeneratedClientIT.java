@@ -12,7 +12,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Generates a Python client from the OpenAPI document with OpenAPI Generator, and runs the example of {@code docs/http.md} with it. */
+/**
+ * Generates a Python client from the OpenAPI document with OpenAPI Generator, and runs the example of
+ * {@code docs/http.md} with it.
+ */
 class GeneratedClientIT {
     /** The build copies it here. */
     private static final Path GENERATOR = Path.of("target/openapi-generator-cli.jar");

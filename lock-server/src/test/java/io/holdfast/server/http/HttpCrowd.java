@@ -19,7 +19,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
 /**
- * Many clients that wait for locks and many event streams, beside one client that acquires and releases locks at a steady rate.
+ * Many clients that wait for locks and many event streams, beside one client that acquires and releases locks at a
+ * steady rate.
  *
  * @param site the URL of the node that all of them use
  * @param waiters number of clients that wait

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Damages valid inputs of the parsers that this project has written. Each must accept the input, or throw the exception that its
- * documentation names. The system property {@code holdfast.fuzz} sets the number of inputs for each parser.
+ * Damages valid inputs of the parsers that this project has written. Each must accept the input, or throw the exception
+ * that its documentation names. The system property {@code holdfast.fuzz} sets the number of inputs for each parser.
  */
 @Tag("slow")
 class ParserFuzzTest {

@@ -23,7 +23,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** A test bench with the real proposer and lock table, and with a log, a clock and a timer that the test controls. Not thread safe. */
+/**
+ * A test bench with the real proposer and lock table, and with a log, a clock and a timer that the test controls. Not
+ * thread safe.
+ */
 final class Bench implements EntryLog, Replica {
     static final ProposerConfig CONFIG = new ProposerConfig(
             Duration.ofSeconds(1), Duration.ofSeconds(2), Duration.ofSeconds(1), Duration.ofMillis(600), 4, 1_000, 6);

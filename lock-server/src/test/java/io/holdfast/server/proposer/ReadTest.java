@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Reads are barriers: a read sees all changes that were acknowledged before it started, and many reads share one log entry. */
+/**
+ * Reads are barriers: a read sees all changes that were acknowledged before it started, and many reads share one log
+ * entry.
+ */
 class ReadTest {
     private static final Duration TTL = Duration.ofSeconds(10);
 

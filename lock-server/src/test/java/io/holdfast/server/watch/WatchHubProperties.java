@@ -11,7 +11,10 @@ import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** For any sequence of events, and of watchers that start, stall, resume and leave: each watcher receives its events once, in order and without a gap, or is disconnected. */
+/**
+ * For any sequence of events, and of watchers that start, stall, resume and leave: each watcher receives its events
+ * once, in order and without a gap, or is disconnected.
+ */
 class WatchHubProperties {
     private static final List<String> NAMES = List.of("a", "a/b", "a/b/c", "ab", "b");
     private static final List<EventFilter> FILTERS = List.of(

@@ -44,7 +44,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Converts the commands in a log entry to protobuf and back. Reading throws {@link IllegalArgumentException} if a command is invalid. */
+/**
+ * Converts the commands in a log entry to protobuf and back. Reading throws {@link IllegalArgumentException} if a
+ * command is invalid.
+ */
 final class CommandCodec {
     /** The size of one id in the packed list of a {@link Command.RenewSessions}. */
     private static final int SESSION_ID_BYTES = 2 * Long.BYTES;

@@ -23,12 +23,16 @@ import java.nio.charset.StandardCharsets;
 /**
  * Converts the parts that log entries and snapshots have in common: ids, requests, limits and the terms of a hold.
  *
- * <p>Each reading method throws {@link IllegalArgumentException} if the record is invalid, as the constructors of the lock table's types do.
+ * <p>Each reading method throws {@link IllegalArgumentException} if the record is invalid, as the constructors of the
+ * lock table's types do.
  */
 final class CommonRecords {
     private CommonRecords() {}
 
-    /** Returns the message if this version knows all its fields. A node that ignored a field would get another state than the others. */
+    /**
+     * Returns the message if this version knows all its fields. A node that ignored a field would get another state
+     * than the others.
+     */
     static <M extends Message> M known(M message) {
         if (message.getUnknownFields().getSerializedSize() > 0) {
             throw new IllegalArgumentException(message.getDescriptorForType().getName() + " has an unknown field "

@@ -20,19 +20,23 @@ import java.util.zip.CRC32C;
 /**
  * Converts log entries to bytes and back. {@code holdfast/log/v1/log.proto} describes the format.
  *
- * <p>Decoding is strict: an entry is read completely or rejected. A value that the lock table's types reject counts as damage. Their limits may therefore be raised later, but never lowered.
+ * <p>Decoding is strict: an entry is read completely or rejected. A value that the lock table's types reject counts as
+ * damage. Their limits may therefore be raised later, but never lowered.
  */
 public final class EntryCodec {
     /** The first log format. All entries have it while the cluster is at feature level 1. */
     static final int FIRST_FORMAT = 1;
 
-    /** The newest log format that this version knows. A log format has the number of the feature level that needs it. */
+    /**
+     * The newest log format that this version knows. A log format has the number of the feature level that needs it.
+     */
     static final int NEWEST_FORMAT = FeatureLevel.NEWEST;
 
     private EntryCodec() {}
 
     /**
-     * Encodes an entry in the lowest log format that supports its content. Nodes of an older version can therefore read all entries until the cluster raises its feature level.
+     * Encodes an entry in the lowest log format that supports its content. Nodes of an older version can therefore read
+     * all entries until the cluster raises its feature level.
      *
      * @param entry the entry
      * @return its bytes in a new array

@@ -20,7 +20,10 @@ import io.holdfast.snapshot.v1.EventKind;
 import io.holdfast.snapshot.v1.EventRecord;
 import io.holdfast.snapshot.v1.PartyRecord;
 
-/** Converts the events in a snapshot to protobuf and back. Reading throws {@link IllegalArgumentException} if an event is invalid. */
+/**
+ * Converts the events in a snapshot to protobuf and back. Reading throws {@link IllegalArgumentException} if an event
+ * is invalid.
+ */
 final class EventCodec {
     private EventCodec() {}
 

@@ -53,9 +53,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Converts the records of a snapshot to bytes and back. {@code holdfast/snapshot/v1/snapshot.proto} describes the format, and {@link KeyCodec} converts the keys.
+ * Converts the records of a snapshot to bytes and back. {@code holdfast/snapshot/v1/snapshot.proto} describes the
+ * format, and {@link KeyCodec} converts the keys.
  *
- * <p>Decoding is strict: a record is read completely or rejected. A value that the lock table's types reject counts as damage. Their limits may therefore be raised later, but never lowered.
+ * <p>Decoding is strict: a record is read completely or rejected. A value that the lock table's types reject counts as
+ * damage. Their limits may therefore be raised later, but never lowered.
  */
 public final class ImageCodec {
     /** Calculated once, because most records of a snapshot contain an answer. */

@@ -8,7 +8,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/** Converts the keys of snapshot records to bytes and back. {@code holdfast/snapshot/v1/snapshot.proto} describes the format. */
+/**
+ * Converts the keys of snapshot records to bytes and back. {@code holdfast/snapshot/v1/snapshot.proto} describes the
+ * format.
+ */
 public final class KeyCodec {
     private static final byte STORE = 1;
     private static final byte SESSION = 2;

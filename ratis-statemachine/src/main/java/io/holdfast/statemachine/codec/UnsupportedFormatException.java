@@ -3,7 +3,10 @@ package io.holdfast.statemachine.codec;
 import io.holdfast.core.model.FeatureLevel;
 import java.io.Serial;
 
-/** A newer version of Holdfast wrote a log entry or snapshot record, and this version cannot read it. The bytes are not damaged. */
+/**
+ * A newer version of Holdfast wrote a log entry or snapshot record, and this version cannot read it. The bytes are not
+ * damaged.
+ */
 final class UnsupportedFormatException extends UnreadableRecordException {
     @Serial
     private static final long serialVersionUID = 1L;

@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Monitors free space and sync latency of the data disk, and logs a warning before the disk fails.
  *
- * <p>It also says when a leader should transfer leadership because of its disk: all other nodes wait for the log of the leader. For one thread at a time.
+ * <p>It also says when a leader should transfer leadership because of its disk: all other nodes wait for the log of the
+ * leader. For one thread at a time.
  */
 public final class DiskGuard {
     private static final Logger LOG = LoggerFactory.getLogger(DiskGuard.class);
@@ -143,7 +144,8 @@ public final class DiskGuard {
     }
 
     /**
-     * Decides whether a leader should transfer leadership now. After a positive answer the next one comes a minute later at the earliest.
+     * Decides whether a leader should transfer leadership now. After a positive answer the next one comes a minute
+     * later at the earliest.
      *
      * @return whether it should
      */

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 /**
  * Writes files and folders so that they survive a power failure, and deletes folders.
  *
- * <p>A file system stores the name of a file separately from its content. After a power failure a new file can be missing, or a renamed file can have its old name, unless the folder was synced to the disk as well.
+ * <p>A file system stores the name of a file separately from its content. After a power failure a new file can be
+ * missing, or a renamed file can have its old name, unless the folder was synced to the disk as well.
  */
 public final class Folders {
     private Folders() {}

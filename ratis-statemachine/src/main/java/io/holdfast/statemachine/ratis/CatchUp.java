@@ -62,7 +62,9 @@ public final class CatchUp {
         }
     }
 
-    /** {@return the log index of the last entry on this node, also if only a snapshot has it; empty if there is none} */
+    /**
+     * {@return the log index of the last entry on this node, also if only a snapshot has it; empty if there is none}
+     */
     public OptionalLong lastIndex() {
         try {
             long last = server.getDivision(groupId).getRaftLog().getNextIndex() - 1;

@@ -4,7 +4,8 @@ package io.holdfast.statemachine.ratis;
 @FunctionalInterface
 public interface FatalListener {
     /**
-     * The node has stopped applying log entries for good. This method is called once at most, on its own thread, so it may close the node or end the process.
+     * The node has stopped applying log entries for good. This method is called once at most, on its own thread, so it
+     * may close the node or end the process.
      *
      * @param reason the reason in one sentence, which is already in the log
      */

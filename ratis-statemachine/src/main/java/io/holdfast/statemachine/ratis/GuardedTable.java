@@ -17,7 +17,10 @@ import java.util.function.Function;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
-/** Holds the lock table of a node and lets one thread use it at a time: the thread that applies log entries, or a reader. Thread safe. */
+/**
+ * Holds the lock table of a node and lets one thread use it at a time: the thread that applies log entries, or a
+ * reader. Thread safe.
+ */
 final class GuardedTable {
     private final ReentrantLock lock = new ReentrantLock();
 

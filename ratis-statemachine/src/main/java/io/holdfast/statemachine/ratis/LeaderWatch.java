@@ -29,9 +29,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts an election as soon as the process of the leader has ended.
  *
- * <p>Ratis only notices that the leader is silent, which takes one to two election timeouts. But when a process ends, the operating system closes its connections and refuses new ones. If the leader is frozen or cannot be reached, or its whole machine fails, Ratis detects it as usual.
+ * <p>Ratis only notices that the leader is silent, which takes one to two election timeouts. But when a process ends,
+ * the operating system closes its connections and refuses new ones. If the leader is frozen or cannot be reached, or
+ * its whole machine fails, Ratis detects it as usual.
  *
- * <p>An unnecessary election is harmless, because votes and terms follow the rules of Raft. Still, the leader must also have been silent for longer than between two heartbeats: a firewall can refuse connections to a leader that works. Thread safe.
+ * <p>An unnecessary election is harmless, because votes and terms follow the rules of Raft. Still, the leader must also
+ * have been silent for longer than between two heartbeats: a firewall can refuse connections to a leader that works.
+ * Thread safe.
  */
 final class LeaderWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
@@ -39,7 +43,9 @@ final class LeaderWatch implements AutoCloseable {
     /** Added to the time between two heartbeats, because they can be late on a busy machine. */
     private static final Duration HEARTBEAT_DELAY = Duration.ofMillis(75);
 
-    /** Time between the candidacies of two followers. It is enough for an election, so that they do not split the votes. */
+    /**
+     * Time between the candidacies of two followers. It is enough for an election, so that they do not split the votes.
+     */
     private static final Duration CANDIDATE_INTERVAL = Duration.ofMillis(250);
 
     private static final Duration PAUSE = Duration.ofMillis(100);
@@ -150,7 +156,8 @@ final class LeaderWatch implements AutoCloseable {
     }
 
     /**
-     * The better candidate comes first, because after a lost election Ratis starts the next one only after a timeout. If both are equal or one is unknown, the ids decide.
+     * The better candidate comes first, because after a lost election Ratis starts the next one only after a timeout.
+     * If both are equal or one is unknown, the ids decide.
      */
     static boolean isEarlierCandidate(String id, @Nullable LogProgress other, String ownId, @Nullable LogProgress own) {
         int byLog = other == null || own == null ? 0 : LogProgress.AS_CANDIDATE.compare(other, own);

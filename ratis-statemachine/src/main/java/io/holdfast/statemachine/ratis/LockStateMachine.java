@@ -59,9 +59,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Applies committed log entries to the lock table of this node, in log order, on a single thread of Ratis.
  *
- * <p>Each entry is decoded from its bytes in the log, also on the leader, so that all nodes apply the same (invariant I5 in {@code docs/architecture.md}). If an entry cannot be applied, the node stops. It never skips an entry.
+ * <p>Each entry is decoded from its bytes in the log, also on the leader, so that all nodes apply the same (invariant
+ * I5 in {@code docs/architecture.md}). If an entry cannot be applied, the node stops. It never skips an entry.
  *
- * <p>The state starts from the newest checkpoint, or from a snapshot that the leader has sent. {@link Snapshotter} creates new checkpoints.
+ * <p>The state starts from the newest checkpoint, or from a snapshot that the leader has sent. {@link Snapshotter}
+ * creates new checkpoints.
  */
 public final class LockStateMachine extends BaseStateMachine {
     private static final Logger LOG = LoggerFactory.getLogger(LockStateMachine.class);
@@ -179,9 +181,11 @@ public final class LockStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Is called just before Ratis replaces the checkpoints of this node by a snapshot of the leader. Older versions of Ratis call it several times.
+     * Is called just before Ratis replaces the checkpoints of this node by a snapshot of the leader. Older versions of
+     * Ratis call it several times.
      *
-     * @throws IllegalStateException if the previous snapshot is still being loaded. The leader then sends this one again
+     * @throws IllegalStateException if the previous snapshot is still being loaded. The leader then sends this one
+     *     again
      */
     @Override
     public void pause() {
@@ -212,7 +216,10 @@ public final class LockStateMachine extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
 
-    /** Returns the log index of the newest checkpoint, so that Ratis can delete older log entries. {@link RatisSnapshots#announce} causes this call. */
+    /**
+     * Returns the log index of the newest checkpoint, so that Ratis can delete older log entries.
+     * {@link RatisSnapshots#announce} causes this call.
+     */
     @Override
     public long takeSnapshot() throws IOException {
         StateStore opened = store;
@@ -328,7 +335,8 @@ public final class LockStateMachine extends BaseStateMachine {
 
     /**
      * Makes the cluster id from the entry that raises the feature level to {@link FeatureLevel#CLUSTER_ID}, because all
-     * members check ids from then on. It is saved before the entry is applied, so no snapshot contains the entry earlier.
+     * members check ids from then on. It is saved before the entry is applied, so no snapshot contains the entry
+     * earlier.
      */
     private void learnClusterId(long index, Entry entry, byte[] bytes) {
         NodeIdentity node = identity;
@@ -346,7 +354,10 @@ public final class LockStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Syncs the name of the log file that contains the entry. The leader answers clients after the entry is applied, so the file must not lose its name in a power failure afterwards (invariant I6). */
+    /**
+     * Syncs the name of the log file that contains the entry. The leader answers clients after the entry is applied, so
+     * the file must not lose its name in a power failure afterwards (invariant I6).
+     */
     private void forceFileNames() {
         FolderSync sync = folders;
         if (sync != null) {
@@ -457,7 +468,10 @@ public final class LockStateMachine extends BaseStateMachine {
         isStopped.set(true);
     }
 
-    /** Is also called by Ratis when its server stops by itself, for example because of the disk, a bug, or a long pause of the process. */
+    /**
+     * Is also called by Ratis when its server stops by itself, for example because of the disk, a bug, or a long pause
+     * of the process.
+     */
     @Override
     public void close() {
         if (isStopped.compareAndSet(false, true)) {

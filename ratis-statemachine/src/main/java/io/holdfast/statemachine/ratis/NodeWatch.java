@@ -16,7 +16,10 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Monitors the disk and the files of a running node. It stops the node if Ratis cannot write, and transfers leadership if the disk is bad. Thread safe. */
+/**
+ * Monitors the disk and the files of a running node. It stops the node if Ratis cannot write, and transfers leadership
+ * if the disk is bad. Thread safe.
+ */
 final class NodeWatch {
     private static final Logger LOG = LoggerFactory.getLogger(NodeWatch.class);
 

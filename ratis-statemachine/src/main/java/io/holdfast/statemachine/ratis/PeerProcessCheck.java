@@ -9,7 +9,10 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Detects the end of another node's process by a connection to its Raft port. For one thread, which is blocked while the process runs. */
+/**
+ * Detects the end of another node's process by a connection to its Raft port. For one thread, which is blocked while
+ * the process runs.
+ */
 final class PeerProcessCheck {
     private static final Logger LOG = LoggerFactory.getLogger(PeerProcessCheck.class);
 
@@ -35,7 +38,8 @@ final class PeerProcessCheck {
     /**
      * Connects to the process and waits until the connection ends, but only for some seconds.
      *
-     * @return true if the process has ended: it refuses connections, or closes one before it has sent the greeting. False if it only closed this connection, keeps it open, or cannot be reached
+     * @return true if the process has ended: it refuses connections, or closes one before it has sent the greeting.
+     *     False if it only closed this connection, keeps it open, or cannot be reached
      */
     boolean hasEnded() {
         try (Socket socket = new Socket()) {
@@ -50,7 +54,10 @@ final class PeerProcessCheck {
         }
     }
 
-    /** {@return whether the process has sent anything. A node sends a greeting and then waits for a request, which never comes} */
+    /**
+     * {@return whether the process has sent anything. A node sends a greeting and then waits for a request, which never
+     * comes}
+     */
     private static boolean readToEnd(Socket socket) throws SocketTimeoutException {
         boolean hasData = false;
         try {

@@ -5,7 +5,10 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
-/** The bytes of an entry that {@link RaftNode#append} passes to Ratis. It remembers whether Ratis can have appended them to the log. */
+/**
+ * The bytes of an entry that {@link RaftNode#append} passes to Ratis. It remembers whether Ratis can have appended them
+ * to the log.
+ */
 final class Proposal implements Message {
     private final ByteString content;
 

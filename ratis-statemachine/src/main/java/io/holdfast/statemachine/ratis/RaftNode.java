@@ -54,7 +54,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs Ratis on this node: appends log entries, reports the state of the cluster, changes members and leader, and takes snapshots. Thread safe. */
+/**
+ * Runs Ratis on this node: appends log entries, reports the state of the cluster, changes members and leader, and takes
+ * snapshots. Thread safe.
+ */
 public final class RaftNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
 
@@ -94,7 +97,9 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Starts a node. If it has data, it opens its log and applies the committed entries as soon as there is a leader. If it has none, it first finds out on another thread whether it starts a new cluster, has lost its disk, or waits to be added: see {@link #waiting}.
+     * Starts a node. If it has data, it opens its log and applies the committed entries as soon as there is a leader.
+     * If it has none, it first finds out on another thread whether it starts a new cluster, has lost its disk, or waits
+     * to be added: see {@link #waiting}.
      *
      * @param config the configuration of the node
      * @param stateMachine applies committed entries, possibly before this method returns
@@ -217,7 +222,8 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Adds a member if this node is the leader. The new node must run and {@linkplain #waiting wait} to be added. It counts as a member after it has caught up with the log.
+     * Adds a member if this node is the leader. The new node must run and {@linkplain #waiting wait} to be added. It
+     * counts as a member after it has caught up with the log.
      *
      * @param member the new member
      * @param timeout the longest time to wait. The change can still be committed later
@@ -228,7 +234,8 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Removes a member if this node is the leader. The member need not run. A leader cannot remove itself and must transfer leadership first.
+     * Removes a member if this node is the leader. The member need not run. A leader cannot remove itself and must
+     * transfer leadership first.
      *
      * @param nodeId id of the member
      * @param timeout the longest time to wait. The change can still be committed later
@@ -239,10 +246,12 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Appends an entry to the log if this node is the leader. This method can wait shortly for the log of this node, but never for other nodes.
+     * Appends an entry to the log if this node is the leader. This method can wait shortly for the log of this node,
+     * but never for other nodes.
      *
      * @param entry the entry
-     * @return true after the entry is committed and applied on this node, which {@link ReplicaListener#onApplied} reports first; false if the entry is certainly in no log; a failure if it can still be committed
+     * @return true after the entry is committed and applied on this node, which {@link ReplicaListener#onApplied}
+     *     reports first; false if the entry is certainly in no log; a failure if it can still be committed
      * @throws IllegalArgumentException if the entry is larger than about 4 MiB, which Ratis cannot send
      */
     public CompletableFuture<Boolean> append(Entry entry) {
@@ -310,7 +319,8 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Returns what this node last learned about the committed log entries: a follower from its leader, a leader from a majority. Reads without the leader need it.
+     * Returns what this node last learned about the committed log entries: a follower from its leader, a leader from a
+     * majority. Reads without the leader need it.
      *
      * @return the progress; empty if this node knows no leader, or is a leader without a majority
      */
@@ -379,7 +389,8 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Transfers leadership to any other member, for a leader that is about to stop. It first tries the member that answered last.
+     * Transfers leadership to any other member, for a leader that is about to stop. It first tries the member that
+     * answered last.
      *
      * @param timeout the longest time to wait, for all members together
      * @return whether another node is the leader now; also false if this node was not the leader
@@ -463,7 +474,10 @@ public final class RaftNode implements AutoCloseable {
         return watch.disk();
     }
 
-    /** Checks the files, disk, leader and membership of this node. Must be called about every 100 ms, and returns quickly. */
+    /**
+     * Checks the files, disk, leader and membership of this node. Must be called about every 100 ms, and returns
+     * quickly.
+     */
     public void poll() {
         if (!isLogOpen()) {
             return;
@@ -475,7 +489,10 @@ public final class RaftNode implements AutoCloseable {
         }
     }
 
-    /** Stops this node within two seconds. The other nodes can still commit an entry that it has appended. The {@link FatalListener} is not called. */
+    /**
+     * Stops this node within two seconds. The other nodes can still commit an entry that it has appended. The
+     * {@link FatalListener} is not called.
+     */
     @Override
     public void close() throws IOException {
         stateMachine.expectClose();

@@ -7,7 +7,8 @@ import io.holdfast.statemachine.codec.Entry;
 /**
  * Is informed about applied log entries and about leadership of this node.
  *
- * <p>All calls come one after the other, and nothing else uses the lock table meanwhile. So they must be quick and must not block.
+ * <p>All calls come one after the other, and nothing else uses the lock table meanwhile. So they must be quick and must
+ * not block.
  */
 public interface ReplicaListener {
     /**
@@ -20,7 +21,8 @@ public interface ReplicaListener {
     void onApplied(Entry entry, Applied applied, LockTable table);
 
     /**
-     * The lock table was replaced by that of a snapshot: when the node starts, or when the leader has sent a snapshot because this node was too far behind. There are no calls for the entries that led to this state.
+     * The lock table was replaced by that of a snapshot: when the node starts, or when the leader has sent a snapshot
+     * because this node was too far behind. There are no calls for the entries that led to this state.
      *
      * @param table the new lock table, which must not be used after this call
      */
@@ -34,6 +36,9 @@ public interface ReplicaListener {
      */
     void onLeaderReady(long term, LockTable table);
 
-    /** This node is not the leader, or no longer. This method can be called on another thread than the others, and several times in a row. */
+    /**
+     * This node is not the leader, or no longer. This method can be called on another thread than the others, and
+     * several times in a row.
+     */
     void onNotLeader();
 }

@@ -8,15 +8,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes a second snapshot of the leader wait until the first one is loaded.
  *
- * <p>Ratis 3.3.0 can receive the next snapshot while it still loads the previous one, but then forgets that there is another ({@code StateMachineUpdater}). The node would have the state of the first snapshot and a log that starts after the second.
+ * <p>Ratis 3.3.0 can receive the next snapshot while it still loads the previous one, but then forgets that there is
+ * another ({@code StateMachineUpdater}). The node would have the state of the first snapshot and a log that starts
+ * after the second.
  */
 final class SnapshotReloads {
-    /** Ratis holds the lock of the division during the wait. If loading takes longer, the leader sends the next snapshot again. */
+    /**
+     * Ratis holds the lock of the division during the wait. If loading takes longer, the leader sends the next snapshot
+     * again.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final long POLL_NANOS = 1_000_000;
 
-    /** The method of Ratis that loads a snapshot. It starts before the call of the state machine and ends after Ratis has updated its own state. */
+    /**
+     * The method of Ratis that loads a snapshot. It starts before the call of the state machine and ends after Ratis
+     * has updated its own state.
+     */
     private static final String RELOAD_METHOD = "reload";
 
     // The thread that loads a snapshot. Guarded by the lock of the division.
@@ -25,7 +33,8 @@ final class SnapshotReloads {
     /**
      * Must be called on the thread that loads a snapshot, before it starts.
      *
-     * @param division the object that Ratis locks from {@link LockStateMachine#pause} until the received files are in their place
+     * @param division the object that Ratis locks from {@link LockStateMachine#pause} until the received files are in
+     *     their place
      */
     void begin(Object division) {
         synchronized (division) {

@@ -12,7 +12,10 @@ import java.util.Optional;
 
 /** Creates the first checkpoint of a new cluster from the checkpoint in a backup. */
 public final class BackupSeed {
-    /** Term of the restored state. It is not 0, because Ratis elects no leader if all voters have a last entry of term 0. */
+    /**
+     * Term of the restored state. It is not 0, because Ratis elects no leader if all voters have a last entry of term
+     * 0.
+     */
     public static final long TERM = 1;
 
     private BackupSeed() {}

@@ -19,7 +19,8 @@ import java.util.zip.CRC32C;
 /**
  * A folder with the complete state of the lock table at one log index, and a manifest with the checksum of each file.
  *
- * <p>The folder never changes, except that Ratis adds an {@code .md5} file for each file that it receives from the leader.
+ * <p>The folder never changes, except that Ratis adds an {@code .md5} file for each file that it receives from the
+ * leader.
  */
 public final class Checkpoint {
     private static final String RATIS_DIGEST = ".md5";
@@ -46,7 +47,8 @@ public final class Checkpoint {
     }
 
     /**
-     * Completes a checkpoint: syncs its files to the disk and writes the manifest. Afterwards the folder can be renamed.
+     * Completes a checkpoint: syncs its files to the disk and writes the manifest. Afterwards the folder can be
+     * renamed.
      *
      * @param draft the folder with the files
      * @param cluster name of the cluster

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
  * Creates, lists and deletes the checkpoint folders of a node.
  *
  * @param folder contains a folder {@code snapshot.TERM_INDEX} for each checkpoint; need not exist
- * @param drafts contains incomplete checkpoints and those that are being deleted. It is on the same file system and need not exist
+ * @param drafts contains incomplete checkpoints and those that are being deleted. It is on the same file system and
+ *     need not exist
  */
 record Checkpoints(Path folder, Path drafts) {
     private static final Pattern NAME = Pattern.compile("snapshot\\.(\\d{1,18})_(\\d{1,18})");

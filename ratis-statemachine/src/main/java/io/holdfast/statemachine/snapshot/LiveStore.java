@@ -37,7 +37,8 @@ import org.rocksdb.WriteOptions;
 /**
  * The open RocksDB, to which a node writes changed records and from which it creates checkpoints.
  *
- * <p>It shares its large files with the checkpoints. It has no write-ahead log, so its content is useless after a crash. The node then creates a new one from the latest checkpoint. For one thread at a time.
+ * <p>It shares its large files with the checkpoints. It has no write-ahead log, so its content is useless after a
+ * crash. The node then creates a new one from the latest checkpoint. For one thread at a time.
  */
 final class LiveStore implements AutoCloseable {
     private static final long MEGABYTE = 1 << 20;

@@ -13,9 +13,11 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * The list of all files in a checkpoint, with their checksums. It is written last, so a folder without it is an incomplete checkpoint.
+ * The list of all files in a checkpoint, with their checksums. It is written last, so a folder without it is an
+ * incomplete checkpoint.
  *
- * <p>It is a text file. The last line is a checksum of all lines before it. The format of the first line never changes, so that a node can distinguish a newer format from damage.
+ * <p>It is a text file. The last line is a checksum of all lines before it. The format of the first line never changes,
+ * so that a node can distinguish a newer format from damage.
  *
  * @param cluster name of the cluster
  * @param term term of the last log entry that the state contains

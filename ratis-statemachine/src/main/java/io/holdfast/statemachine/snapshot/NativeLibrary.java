@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Loads the native code of RocksDB from the data folder.
  *
- * <p>By default RocksDB copies it to the temporary folder of the system. This leaves a file of 15 MB behind each time a node is killed.
+ * <p>By default RocksDB copies it to the temporary folder of the system. This leaves a file of 15 MB behind each time a
+ * node is killed.
  */
 final class NativeLibrary {
     private static final Logger LOG = LoggerFactory.getLogger(NativeLibrary.class);

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * <p>It uses these folders in the folder of the Raft group:
  *
  * <ul>
- *   <li>{@code sm} contains only the checkpoints. When Ratis has received a snapshot from the leader, it replaces this folder.
+ *   <li>{@code sm} contains only the checkpoints. When Ratis has received a snapshot from the leader, it replaces this
+ *       folder.
  *   <li>{@code live} contains the open RocksDB.
  *   <li>{@code drafts} contains incomplete checkpoints.
  *   <li>{@code tmp} is used by Ratis while it receives a snapshot.
@@ -94,7 +95,8 @@ public final class StateStore implements AutoCloseable {
     /**
      * Repairs the folder with the checkpoints if the node crashed while Ratis replaced it.
      *
-     * <p>Ratis renames the old folder, moves the received one to its place and then deletes the old one ({@code SnapshotManager} of Ratis 3.3.0).
+     * <p>Ratis renames the old folder, moves the received one to its place and then deletes the old one
+     * ({@code SnapshotManager} of Ratis 3.3.0).
      */
     private static void recoverReplacedFolder(Path root) throws IOException {
         if (Files.notExists(root)) {
@@ -187,7 +189,10 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
-    /** Stops all changes to the folder with the checkpoints until the next {@link #load}, because Ratis is about to replace it. A snapshot that is being written is discarded. */
+    /**
+     * Stops all changes to the folder with the checkpoints until the next {@link #load}, because Ratis is about to
+     * replace it. A snapshot that is being written is discarded.
+     */
     public void pause() {
         setPaused(true);
     }
@@ -322,7 +327,8 @@ public final class StateStore implements AutoCloseable {
     }
 
     /**
-     * Protects the newest checkpoint from {@link #deleteOld}. It is still deleted if Ratis installs a snapshot of the leader.
+     * Protects the newest checkpoint from {@link #deleteOld}. It is still deleted if Ratis installs a snapshot of the
+     * leader.
      *
      * @return the pin, which the caller must close; empty if there is no checkpoint
      * @throws IOException if the manifest of the checkpoint cannot be read

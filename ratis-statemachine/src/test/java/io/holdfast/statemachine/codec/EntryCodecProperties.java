@@ -222,7 +222,10 @@ class EntryCodecProperties {
         return Arbitraries.longs().greaterOrEqual(1).map(FencingToken::new).optional();
     }
 
-    /** Texts with all Unicode characters except control characters and surrogates. Most are short, some have the maximum length. */
+    /**
+     * Texts with all Unicode characters except control characters and surrogates. Most are short, some have the maximum
+     * length.
+     */
     private static Arbitrary<String> texts(int maxBytes) {
         Arbitrary<String> some = Arbitraries.strings()
                 .withCharRange(' ', '~')

@@ -256,7 +256,10 @@ class ImageCodecProperties {
         return Arbitraries.longs().greaterOrEqual(0);
     }
 
-    /** Texts with all Unicode characters except control characters and surrogates. Most are short, some have the maximum length. */
+    /**
+     * Texts with all Unicode characters except control characters and surrogates. Most are short, some have the maximum
+     * length.
+     */
     private static Arbitrary<String> texts(int maxBytes) {
         Arbitrary<String> some = Arbitraries.strings()
                 .withCharRange(' ', '~')

@@ -18,7 +18,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The entries whose bytes the test resources contain: all kinds of commands, owners and requests, and extreme values. */
+/**
+ * The entries whose bytes the test resources contain: all kinds of commands, owners and requests, and extreme values.
+ */
 final class SampleEntries {
     private static final long SECOND = 1_000_000_000L;
     private static final SessionId SESSION = new SessionId(0x0123456789abcdefL, 0xfedcba9876543210L);

@@ -26,7 +26,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The snapshot records whose bytes the test resources contain: all kinds of records, owners, requests and answers, and extreme values. */
+/**
+ * The snapshot records whose bytes the test resources contain: all kinds of records, owners, requests and answers, and
+ * extreme values.
+ */
 final class SampleImages {
     private static final long SECOND = 1_000_000_000L;
     private static final SessionId SESSION = new SessionId(0x0123456789abcdefL, 0xfedcba9876543210L);

@@ -68,7 +68,10 @@ class BootstrapIT {
         assertThat(replicas.get(lost.id()).recorder().fatal).isEmpty();
     }
 
-    /** One of the two others was stopped when the entry was committed. With the vote of the node that lost the entry it could become the leader without it. */
+    /**
+     * One of the two others was stopped when the entry was committed. With the vote of the node that lost the entry it
+     * could become the leader without it.
+     */
     @Test
     void a_member_that_lost_its_disk_does_not_vote_for_one_that_is_behind() throws IOException {
         Replicas replicas = of(3);

@@ -15,8 +15,10 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts a node with the oldest data folder. Never change the ZIP file, because existing clusters have such folders.
- * ReleasedDataIT in lock-server checks the data of each release. */
+/**
+ * Starts a node with the oldest data folder. Never change the ZIP file, because existing clusters have such folders.
+ * ReleasedDataIT in lock-server checks the data of each release.
+ */
 class DataFolderVersionsIT {
     @TempDir
     Path folder;

@@ -29,7 +29,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /**
  * Runs three real nodes in one JVM.
  *
- * <p>A node whose log is still empty does not count for an election, because it may have lost its data. So tests that stop a node wait for the agreement of all nodes first.
+ * <p>A node whose log is still empty does not count for an election, because it may have lost its data. So tests that
+ * stop a node wait for the agreement of all nodes first.
  */
 @Order(1) // it takes longest
 @Execution(ExecutionMode.CONCURRENT) // each test has its own nodes

@@ -130,7 +130,10 @@ class RaftNodeTroubleIT {
         assertStopsAt(invalidIndex, replicas.all());
     }
 
-    /** The leader and the next leader stop when they apply the entry. The third node can be left without a majority and wait. */
+    /**
+     * The leader and the next leader stop when they apply the entry. The third node can be left without a majority and
+     * wait.
+     */
     private static void assertStopsAt(long invalidIndex, List<Replica> all) {
         await().atMost(PATIENCE)
                 .until(() -> all.stream()

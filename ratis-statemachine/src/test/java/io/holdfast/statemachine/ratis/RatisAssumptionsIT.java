@@ -44,7 +44,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
- * What the transport between nodes assumes about Ratis, shown on a real follower whose leader is this test. A test that fails after an upgrade of Ratis names an assumption that no longer holds: check {@code AppendSequence}, {@code ReplicationGate} and {@code PeerAppender} before you change the test.
+ * What the transport between nodes assumes about Ratis, shown on a real follower whose leader is this test. A test that
+ * fails after an upgrade of Ratis names an assumption that no longer holds: check {@code AppendSequence},
+ * {@code ReplicationGate} and {@code PeerAppender} before you change the test.
  */
 @ResourceLock("injections into Ratis")
 class RatisAssumptionsIT {

@@ -322,7 +322,8 @@ public final class Replicas implements AutoCloseable {
     /**
      * Waits until all running nodes are members and have the same state, and returns it.
      *
-     * <p>A node that starts late is removed from a new cluster and added again. It has the state before it is a member, and until then the others cannot elect a leader with its vote.
+     * <p>A node that starts late is removed from a new cluster and added again. It has the state before it is a member,
+     * and until then the others cannot elect a leader with its vote.
      */
     public String agreement() {
         await().pollInterval(Duration.ofMillis(10))

@@ -39,8 +39,8 @@ record KeyAccess(List<String> readable, List<String> writable, String principal)
     }
 
     /**
-     * Checks the permission for a channel. Lock libraries name a channel after its lock, such as {@code
-     * redisson_lock__channel:{orders/42}}, so the name of the lock can also follow the first brace or colon.
+     * Checks the permission for a channel. Lock libraries name a channel after its lock, such as
+     * {@code redisson_lock__channel:{orders/42}}, so the name of the lock can also follow the first brace or colon.
      */
     boolean canUseChannel(String channel, boolean isPublishing) {
         return canUse(channel, isPublishing)

@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The record of a key in snapshots: token, deadline, revision, type and then the elements of the value. Each part is written as
- * its length, a colon and its bytes.
+ * The record of a key in snapshots: token, deadline, revision, type and then the elements of the value. Each part is
+ * written as its length, a colon and its bytes.
  */
 final class KeyRecord {
     private static final int HEADER_PARTS = 4;

@@ -29,7 +29,8 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that Redis clients see. A pure function of the commands and their lease times, so that every replica has the same keys.
+ * The keys that Redis clients see. A pure function of the commands and their lease times, so that every replica has the
+ * same keys.
  *
  * <p>Not thread safe.
  */
@@ -65,7 +66,10 @@ public final class Keyspace {
 
     final KeyspaceLimits limits;
     private final KeyHolds holds;
-    /** The order of this map differs between nodes, so all loops over it must sort the names. Colliding names cost O(log n), because strings are comparable. */
+    /**
+     * The order of this map differs between nodes, so all loops over it must sort the names. Colliding names cost O(log
+     * n), because strings are comparable.
+     */
     private final Map<String, StoredKey> keys = new LinkedHashMap<>();
 
     private final TreeMap<Long, StoredKey> byToken = new TreeMap<>();
@@ -77,7 +81,10 @@ public final class Keyspace {
     final LoadedScripts scripts = new LoadedScripts(dirty::add);
     private final MissingKeyWatches watches = new MissingKeyWatches(dirty::add);
 
-    /** Keys that have changed since then, and whether the snapshot contains them. A key that was created and deleted meanwhile is not listed. */
+    /**
+     * Keys that have changed since then, and whether the snapshot contains them. A key that was created and deleted
+     * meanwhile is not listed.
+     */
     private final Map<String, Boolean> dirtyKeys = new LinkedHashMap<>();
 
     private long revision;
@@ -308,7 +315,9 @@ public final class Keyspace {
         };
     }
 
-    /** {@return a hash of all keys and scripts, which is the same on every node; 0 if there was never a key or script} */
+    /**
+     * {@return a hash of all keys and scripts, which is the same on every node; 0 if there was never a key or script}
+     */
     public long digest() {
         if (revision == 0) {
             return 0;

@@ -150,7 +150,9 @@ final class ListCommands {
         return RedisReply.OK;
     }
 
-    /** Removes items equal to the argument: the first ones, the last ones if the count is negative, or all if it is 0. */
+    /**
+     * Removes items equal to the argument: the first ones, the last ones if the count is negative, or all if it is 0.
+     */
     private static RedisReply removeEqual(Keyspace keyspace, List<String> arguments) {
         long count = integerArgument(arguments.get(2));
         String item = arguments.get(3);

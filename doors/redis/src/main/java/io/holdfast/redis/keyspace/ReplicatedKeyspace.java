@@ -74,7 +74,8 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
     }
 
     /**
-     * Adds the permissions and the principal of the client to a command. It fails with {@code NOPERM} if it needs other keys.
+     * Adds the permissions and the principal of the client to a command. It fails with {@code NOPERM} if it needs other
+     * keys.
      *
      * @param command its name and arguments
      * @param readable the beginnings of the names of locks that the client can read
@@ -228,7 +229,9 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 
-    /** Reports keys as holds of the locks with their names. A key whose name cannot be the name of a lock has no hold. */
+    /**
+     * Reports keys as holds of the locks with their names. A key whose name cannot be the name of a lock has no hold.
+     */
     private static final class LockHolds implements KeyHolds {
         private static final String LABEL = "Redis client";
         private static final int MAX_SHOWN = 8;

@@ -4,7 +4,10 @@ import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Converts replies to binary strings and back, for the way from the replicated state to the server of the client. The first character is the type. */
+/**
+ * Converts replies to binary strings and back, for the way from the replicated state to the server of the client. The
+ * first character is the type.
+ */
 final class ReplyEncoding {
     private ReplyEncoding() {}
 

@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Estimates what a request costs, and checks that it leaves its values and the store within their limits. */
 final class RequestLimits {
-    /** The most heap of one value, from feature level 5 on. Its snapshot record and its reply are built in one piece. */
+    /**
+     * The most heap of one value, from feature level 5 on. Its snapshot record and its reply are built in one piece.
+     */
     static final long MAX_VALUE_BYTES = Budget.MAX_OUTPUT;
 
     /** About what the hold of a key takes from {@link KeyHolds#freeBytes}, without its name. */

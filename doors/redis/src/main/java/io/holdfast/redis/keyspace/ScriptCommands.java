@@ -114,7 +114,8 @@ final class ScriptCommands {
     /**
      * Runs the commands of a transaction, unless a watched key has changed.
      *
-     * <p>The arguments are the number of watched keys, each key with its revision, and then each command with its number of words before it.
+     * <p>The arguments are the number of watched keys, each key with its revision, and then each command with its
+     * number of words before it.
      */
     private static RedisReply transaction(Keyspace keyspace, List<String> arguments) {
         int at = 2;

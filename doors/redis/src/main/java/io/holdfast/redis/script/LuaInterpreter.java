@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.OptionalDouble;
 import org.jspecify.annotations.Nullable;
 
-/** Runs one script once. Values are {@code null}, {@link Boolean}, {@link Double}, {@link String}, {@link LuaTable} and {@link LuaFunction}. */
+/**
+ * Runs one script once. Values are {@code null}, {@link Boolean}, {@link Double}, {@link String}, {@link LuaTable} and
+ * {@link LuaFunction}.
+ */
 final class LuaInterpreter {
     /** Digits of a number that becomes a string. */
     static final int DIGITS = 14;

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The global functions and tables that scripts see. Functions with a clock, random numbers or patterns are refused by name. */
+/**
+ * The global functions and tables that scripts see. Functions with a clock, random numbers or patterns are refused by
+ * name.
+ */
 final class LuaLibrary {
     static final LuaFunction NEXT = new LuaFunction("next", LuaLibrary::next);
     static final LuaFunction IPAIRS_ITERATOR = LuaFunction.unsupported("the iterator of ipairs outside of a loop");

@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a syntax tree of a script. Scripts cannot define functions, so one array of slots holds all local variables. */
+/**
+ * Makes a syntax tree of a script. Scripts cannot define functions, so one array of slots holds all local variables.
+ */
 final class LuaParser {
     /** Most blocks, parentheses and the like inside each other. The tree is walked recursively on every node. */
     private static final int MAX_LEVELS = 100;

@@ -31,7 +31,9 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** One client: its protocol version, transaction and subscriptions. Only the thread of the connection uses the fields. */
+/**
+ * One client: its protocol version, transaction and subscriptions. Only the thread of the connection uses the fields.
+ */
 final class ClientConnection extends SimpleChannelInboundHandler<List<String>> implements Subscriptions.Subscriber {
     /** The connection stops reading while its waiting and running commands have this many bytes. */
     private static final long MAX_COMMAND_BYTES = 512 << 10;
@@ -66,7 +68,9 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             "quit",
             "reset");
 
-    /** Commands that change what the connection does next, with their number of words as in {@link RedisCommand#arity}. */
+    /**
+     * Commands that change what the connection does next, with their number of words as in {@link RedisCommand#arity}.
+     */
     private static final Map<String, Integer> CONNECTION_COMMANDS = Map.ofEntries(
             Map.entry("multi", 1),
             Map.entry("exec", 1),
@@ -770,7 +774,10 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         close();
     }
 
-    /** Sends a message. Closes the connection instead if the client does not read its messages, or may no longer receive them. */
+    /**
+     * Sends a message. Closes the connection instead if the client does not read its messages, or may no longer receive
+     * them.
+     */
     private void push(String channel, RedisReply message) {
         if (!context().channel().isActive()) {
             return;

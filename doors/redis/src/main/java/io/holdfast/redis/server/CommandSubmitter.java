@@ -4,7 +4,10 @@ import io.holdfast.redis.value.RedisReply;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Runs the commands of one connection on data, and checks its credentials. This is all that the server knows of where the keys are. */
+/**
+ * Runs the commands of one connection on data, and checks its credentials. This is all that the server knows of where
+ * the keys are.
+ */
 @FunctionalInterface
 public interface CommandSubmitter {
     /** The result of {@code AUTH}. */

@@ -12,9 +12,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stops a client that occupies a connection without using it: it does not complete a command or does not authenticate in time, or it sends a line without end, which Netty's Redis decoder would keep in memory. Used only by the thread of the connection.
+ * Stops a client that occupies a connection without using it: it does not complete a command or does not authenticate
+ * in time, or it sends a line without end, which Netty's Redis decoder would keep in memory. Used only by the thread of
+ * the connection.
  *
- * <p>An idle client that may send commands stays connected, as with Redis: connection pools and subscribers rely on that.
+ * <p>An idle client that may send commands stays connected, as with Redis: connection pools and subscribers rely on
+ * that.
  */
 final class InputGuard extends ChannelInboundHandlerAdapter {
     /** Most bytes without a complete message. Contents of strings are messages as soon as they arrive. */

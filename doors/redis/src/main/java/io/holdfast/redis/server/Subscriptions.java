@@ -26,7 +26,10 @@ public final class Subscriptions {
         void messagesLost();
     }
 
-    /** Closes the connections of all subscribers, because this node may have missed messages. Their clients then connect and subscribe again. */
+    /**
+     * Closes the connections of all subscribers, because this node may have missed messages. Their clients then connect
+     * and subscribe again.
+     */
     public void messagesLost() {
         Stream.concat(byChannel.values().stream(), byPattern.values().stream())
                 .flatMap(Set::stream)

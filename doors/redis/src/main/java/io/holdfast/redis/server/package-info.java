@@ -1,4 +1,6 @@
-/** The Redis protocol on a port: requests, replies, subscriptions and transactions. It contains no rules about locks. */
+/**
+ * The Redis protocol on a port: requests, replies, subscriptions and transactions. It contains no rules about locks.
+ */
 @NullMarked
 package io.holdfast.redis.server;
 

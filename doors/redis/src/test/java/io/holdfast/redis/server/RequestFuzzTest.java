@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Sends damaged requests in random pieces. The server must answer or report a protocol error, and never keep more than its
- * limit. The system property {@code holdfast.fuzz} chooses the number of inputs.
+ * Sends damaged requests in random pieces. The server must answer or report a protocol error, and never keep more than
+ * its limit. The system property {@code holdfast.fuzz} chooses the number of inputs.
  */
 @Tag("slow")
 class RequestFuzzTest {

@@ -8,7 +8,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** A Spring Boot application of the tests, in a process of its own that can be killed and started again. For one thread. */
+/**
+ * A Spring Boot application of the tests, in a process of its own that can be killed and started again. For one thread.
+ */
 public final class ApplicationProcess implements AutoCloseable {
     private final Class<?> application;
     private final Map<String, String> environment;

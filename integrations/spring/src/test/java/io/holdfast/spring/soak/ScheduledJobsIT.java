@@ -20,7 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ten jobs in three applications, which are killed and frozen at random while the cluster loses its leader again and again.
+ * Ten jobs in three applications, which are killed and frozen at random while the cluster loses its leader again and
+ * again.
  *
  * <p>{@code -Dsoak.duration=PT5M} runs it for longer. {@code -Dholdfast.seed=N} repeats the choice of faults.
  */

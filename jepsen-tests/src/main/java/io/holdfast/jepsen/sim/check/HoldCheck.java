@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Follows the holders and the queue of each lock by the events alone. Reports two holders that exclude each other, tokens that do not grow, and clients that were overtaken in the queue. */
+/**
+ * Follows the holders and the queue of each lock by the events alone. Reports two holders that exclude each other,
+ * tokens that do not grow, and clients that were overtaken in the queue.
+ */
 final class HoldCheck {
     private record Hold(FencingToken token, LeaseOwner owner, HoldMode mode) {}
 

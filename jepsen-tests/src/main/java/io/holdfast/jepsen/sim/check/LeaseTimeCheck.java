@@ -11,7 +11,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** No lease ends before its TTL has passed in true time since the leader received the request that granted or renewed it, whether the client got the answer or not. */
+/**
+ * No lease ends before its TTL has passed in true time since the leader received the request that granted or renewed
+ * it, whether the client got the answer or not.
+ */
 final class LeaseTimeCheck {
     /** Clocks have whole nanoseconds. */
     private static final long ROUNDING_NANOS = 100;

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks each log entry when a node applies it. The result on the first node must be the same on all others. */
 public final class ReplicaCheck {
-    /** A digest takes long, so states are compared only every so many entries. A difference does not disappear by itself. */
+    /**
+     * A digest takes long, so states are compared only every so many entries. A difference does not disappear by
+     * itself.
+     */
     private static final int DIGEST_EVERY = 16;
 
     private static final long LATEST_NANOS = 50_000_000;

@@ -20,7 +20,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
-/** Acquires one lock, or several as a set, with a lease of its own. After some time it releases them or stops without a release. A single lock can also be handed off, or converted to another mode. */
+/**
+ * Acquires one lock, or several as a set, with a lease of its own. After some time it releases them or stops without a
+ * release. A single lock can also be handed off, or converted to another mode.
+ */
 final class LockScenario {
     /** The start of the labels of sets. If one lock of a set is revoked, the history cannot show it. */
     static final String SET_LABEL = "set of ";

@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Opens a session, acquires locks one after the other, releases some, and closes the session or stops without that. Its requests are numbered. */
+/**
+ * Opens a session, acquires locks one after the other, releases some, and closes the session or stops without that. Its
+ * requests are numbered.
+ */
 final class SessionScenario {
     private final SimulatedClient client;
     private final SessionId session;

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Acquires a lock, or several as a set, as the client library does. It repeats one request with one tag. Each repetition keeps the place in the queue and renews the lease of the waiting client.
+ * Acquires a lock, or several as a set, as the client library does. It repeats one request with one tag. Each
+ * repetition keeps the place in the queue and renews the lease of the waiting client.
  *
  * @param calls one for each lock; their ends are recorded
  * @param giveUp leaves the queue again

@@ -18,7 +18,10 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** One client in virtual time. It runs one scenario after the other, each under a new name, as if each was run by a new process. */
+/**
+ * One client in virtual time. It runs one scenario after the other, each under a new name, as if each was run by a new
+ * process.
+ */
 public final class SimulatedClient {
     /** The default of the client library. */
     private static final double DRIFT = 0.01;

@@ -15,7 +15,10 @@ import io.holdfast.jepsen.history.RecordedMode;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A lease with the locks that it covers. The client library decides when it is renewed, and how long the client relies on it. */
+/**
+ * A lease with the locks that it covers. The client library decides when it is renewed, and how long the client relies
+ * on it.
+ */
 final class SimulatedLease implements RenewalSender.Subject, LeaseRenewal.Callback {
     /** The locks that are held now. */
     final List<Hold> holds = new ArrayList<>();

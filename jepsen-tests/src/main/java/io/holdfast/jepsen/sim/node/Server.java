@@ -28,7 +28,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server process of a node: the real proposer and lock table. This class connects them to the simulated log in the same order as the product connects them to Ratis.
+ * The server process of a node: the real proposer and lock table. This class connects them to the simulated log in the
+ * same order as the product connects them to Ratis.
  */
 final class Server implements Machine, EntryLog, Replica {
     /** The time in which a thread notices a change by another thread. */

@@ -21,7 +21,10 @@ import java.util.function.Function;
 import net.bytebuddy.asm.Advice;
 import org.jspecify.annotations.Nullable;
 
-/** The changes of all {@linkplain PlantedFault planted faults}. The bodies of these methods are copied into the changed methods, so they can use only what is public. */
+/**
+ * The changes of all {@linkplain PlantedFault planted faults}. The bodies of these methods are copied into the changed
+ * methods, so they can use only what is public.
+ */
 @SuppressWarnings({"UnusedVariable", "ParameterName"}) // the changed method uses what is assigned here
 final class Advices {
     private Advices() {}

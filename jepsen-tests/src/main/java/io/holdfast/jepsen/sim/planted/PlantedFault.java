@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.BiFunction;
 
-/** Errors of other lock stores, or errors that this one could have. The product does not contain them: each is added to its byte code in a class loader of its own. */
+/**
+ * Errors of other lock stores, or errors that this one could have. The product does not contain them: each is added to
+ * its byte code in a class loader of its own.
+ */
 public enum PlantedFault {
     ACKNOWLEDGES_BEFORE_COMMIT(
             "the leader answers as soon as its own disk has an entry",
@@ -92,7 +95,8 @@ public enum PlantedFault {
     /**
      * Loads the simulation and the product again with this fault.
      *
-     * @return simulates a seed and returns the violations, one line each. Its arguments are the seed, and whether to describe the failure, which takes longer
+     * @return simulates a seed and returns the violations, one line each. Its arguments are the seed, and whether to
+     *     describe the failure, which takes longer
      */
     public BiFunction<Long, Boolean, List<String>> simulation() {
         return PlantedClassLoader.simulation(this);

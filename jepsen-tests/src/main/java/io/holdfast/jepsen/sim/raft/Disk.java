@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The disk of one peer. There is one flush at a time, and all writes during a flush share the next one. A crash loses all or some data that was not flushed. */
+/**
+ * The disk of one peer. There is one flush at a time, and all writes during a flush share the next one. A crash loses
+ * all or some data that was not flushed.
+ */
 public final class Disk {
     private final SimulatedHost host;
     private final SeededRandom random;

@@ -3,7 +3,10 @@ package io.holdfast.jepsen.sim.raft;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
-/** What a leader knows about each peer, itself included: the next entry to send, the last entry that is on its disk, and when it last answered. */
+/**
+ * What a leader knows about each peer, itself included: the next entry to send, the last entry that is on its disk, and
+ * when it last answered.
+ */
 final class Followers {
     private final int leader;
     private final long[] next;

@@ -1,6 +1,9 @@
 package io.holdfast.jepsen.sim.raft;
 
-/** One log entry. Immutable. All peers that have the entry share this object, so two objects are different entries even if their content is equal. */
+/**
+ * One log entry. Immutable. All peers that have the entry share this object, so two objects are different entries even
+ * if their content is equal.
+ */
 public final class LogEntry {
     private final long term;
     private final long index;

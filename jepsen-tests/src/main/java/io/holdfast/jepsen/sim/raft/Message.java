@@ -13,7 +13,8 @@ sealed interface Message {
     /**
      * Requests a vote.
      *
-     * @param isPreVote whether it only asks if the peer would vote for the sender in the next term (Ongaro's thesis, 9.6)
+     * @param isPreVote whether it only asks if the peer would vote for the sender in the next term (Ongaro's thesis,
+     *     9.6)
      */
     record RequestVote(long term, int from, long lastIndex, long lastTerm, boolean isPreVote) implements Message {}
 

@@ -57,7 +57,10 @@ final class RaftLog {
         entries.add(entry);
     }
 
-    /** Adds the entries of a leader. Removes its own entries from the first difference on. Returns whether the log has changed. */
+    /**
+     * Adds the entries of a leader. Removes its own entries from the first difference on. Returns whether the log has
+     * changed.
+     */
     boolean merge(List<LogEntry> sent) {
         boolean hasChanged = false;
         for (LogEntry entry : sent) {

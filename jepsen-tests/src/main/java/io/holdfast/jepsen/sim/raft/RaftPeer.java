@@ -10,9 +10,11 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * One peer of a Raft group, from its start to its crash. It elects leaders, replicates the log, and sends snapshots to peers that are too far behind.
+ * One peer of a Raft group, from its start to its crash. It elects leaders, replicates the log, and sends snapshots to
+ * peers that are too far behind.
  *
- * @see <a href="https://raft.github.io/raft.pdf">Ongaro and Ousterhout: In Search of an Understandable Consensus Algorithm</a>, figure 2, for the rules
+ * @see <a href="https://raft.github.io/raft.pdf">Ongaro and Ousterhout: In Search of an Understandable Consensus
+ *     Algorithm</a>, figure 2, for the rules
  */
 public final class RaftPeer {
     /** No peer. */
@@ -372,7 +374,10 @@ public final class RaftPeer {
         waitForLeader();
     }
 
-    /** Tells the leader that its entries are on the disk, unless there is a later leader, whose entries may have replaced them. */
+    /**
+     * Tells the leader that its entries are on the disk, unless there is a later leader, whose entries may have
+     * replaced them.
+     */
     private void confirm(Message.Append append) {
         if (append.term() == term) {
             group.send(id, append.from(), new Message.Appended(term, id, true, 0, append.number()));

@@ -13,7 +13,10 @@ record Saved(long term, int votedFor, RaftLog log) {
     /** An empty disk. */
     static final Saved NOTHING = new Saved(0, RaftPeer.NOBODY, new RaftLog());
 
-    /** The disk after a crash during the write: the new term and vote, which are written first, and some of the new log entries. */
+    /**
+     * The disk after a crash during the write: the new term and vote, which are written first, and some of the new log
+     * entries.
+     */
     Saved partlyWrittenOver(Saved before, SeededRandom random) {
         RaftLog found = log.copy();
         found.cutAfter(random.between(log.commonWith(before.log), log.lastIndex()));

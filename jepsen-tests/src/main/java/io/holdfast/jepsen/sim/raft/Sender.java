@@ -6,7 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses what a leader sends to one follower. As in the product, one request is in flight at a time, and {@link AppendSequence} decides which request is repeated and what a reply means.
+ * Chooses what a leader sends to one follower. As in the product, one request is in flight at a time, and
+ * {@link AppendSequence} decides which request is repeated and what a reply means.
  */
 final class Sender implements AppendSequence.Follower {
     private final int other;

@@ -3,7 +3,10 @@ package io.holdfast.jepsen.sim.world;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Random numbers that follow from a seed. Each part of a simulation has its own source, so that a part can be left out with little effect on the others. */
+/**
+ * Random numbers that follow from a seed. Each part of a simulation has its own source, so that a part can be left out
+ * with little effect on the others.
+ */
 public final class SeededRandom {
     private static final long GOLDEN = 0x9E37_79B9_7F4A_7C15L;
 

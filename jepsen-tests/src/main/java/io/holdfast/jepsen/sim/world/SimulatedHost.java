@@ -5,7 +5,10 @@ import io.holdfast.client.spi.ClientClock;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** A host with one process and its clocks. The steps of the process wait while it is paused, and never run after it was killed. The process can use the client library. */
+/**
+ * A host with one process and its clocks. The steps of the process wait while it is paused, and never run after it was
+ * killed. The process can use the client library.
+ */
 public final class SimulatedHost implements ClientClock, Agenda {
     /** After a pause, the process handles everything that has arrived within this time. */
     private static final long RESUME_NANOS = 10_000_000;

@@ -3,7 +3,10 @@ package io.holdfast.jepsen.sim.world;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Delivers messages between hosts. Each has its own delay, so that one can overtake another. Messages are lost if the link is cut, and some are lost while the network is bad. */
+/**
+ * Delivers messages between hosts. Each has its own delay, so that one can overtake another. Messages are lost if the
+ * link is cut, and some are lost while the network is bad.
+ */
 public final class SimulatedNetwork {
     private final Timeline time;
     private final SeededRandom random;

@@ -2,7 +2,10 @@ package io.holdfast.jepsen.sim.world;
 
 import java.util.PriorityQueue;
 
-/** Virtual time in ns since the simulation began, and the steps that are planned. Runs on one thread and always in the same order: of two steps at the same time, the one that was planned first runs first. */
+/**
+ * Virtual time in ns since the simulation began, and the steps that are planned. Runs on one thread and always in the
+ * same order: of two steps at the same time, the one that was planned first runs first.
+ */
 public final class Timeline {
     private final PriorityQueue<Step> planned = new PriorityQueue<>(256);
     private long now;

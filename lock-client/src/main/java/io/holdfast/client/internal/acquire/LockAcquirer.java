@@ -145,7 +145,8 @@ public final class LockAcquirer {
     }
 
     /**
-     * Returns how long a node may wait before it answers a client in the queue. After the answer the client repeats its request, which renews the lease of its place.
+     * Returns how long a node may wait before it answers a client in the queue. After the answer the client repeats its
+     * request, which renews the lease of its place.
      *
      * @param ttlMillis 0 if a session has the lease
      * @param leftNanos how long the client stays in the queue

@@ -11,7 +11,10 @@ public final class Uninterruptibly {
         T run() throws InterruptedException;
     }
 
-    /** Repeats a call until it is not interrupted. If there was an interrupt, the thread is marked as interrupted afterwards. */
+    /**
+     * Repeats a call until it is not interrupted. If there was an interrupt, the thread is marked as interrupted
+     * afterwards.
+     */
     @CanIgnoreReturnValue
     public static <T> T run(Call<T> call) {
         boolean isInterrupted = Thread.interrupted();

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Receives a backup from a node, and checks that it is complete. For one thread. */
 public final class BackupStream {
-    /** If a node sends nothing for this time, it is frozen or unreachable. Before the first data it may have to take a large snapshot. */
+    /**
+     * If a node sends nothing for this time, it is frozen or unreachable. Before the first data it may have to take a
+     * large snapshot.
+     */
     private static final Duration MAX_SILENCE = Duration.ofMinutes(2);
 
     private final String endpoint;

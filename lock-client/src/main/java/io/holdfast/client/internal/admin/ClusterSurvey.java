@@ -60,7 +60,10 @@ public final class ClusterSurvey {
         }
     }
 
-    /** Returns the status with digests. Digests can only be compared at the same applied index, so the members of a busy cluster are asked several times. */
+    /**
+     * Returns the status with digests. Digests can only be compared at the same applied index, so the members of a busy
+     * cluster are asked several times.
+     */
     public ClusterStatus withDigests() throws InterruptedException {
         Map<String, Answer> answers = askAll(true);
         // On a busy machine, a node that works well can need longer for its first answer.

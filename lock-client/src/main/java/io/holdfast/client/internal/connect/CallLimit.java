@@ -12,9 +12,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits how many calls a client has open. If all callers sent their requests at once, busy nodes would spend their time on requests that have already timed out. So the others wait here, in order.
+ * Limits how many calls a client has open. If all callers sent their requests at once, busy nodes would spend their
+ * time on requests that have already timed out. So the others wait here, in order.
  *
- * <p>The limit follows the response time, because nodes have other clients too: it grows slowly while responses are fast, and shrinks quickly when they are slow (additive increase, multiplicative decrease, as in TCP).
+ * <p>The limit follows the response time, because nodes have other clients too: it grows slowly while responses are
+ * fast, and shrinks quickly when they are slow (additive increase, multiplicative decrease, as in TCP).
  *
  * <p>Calls that renew or release something are not limited. Thread safe.
  */
@@ -98,7 +100,8 @@ final class CallLimit {
     }
 
     /**
-     * Records that a node did not answer in time, or reported that it is overloaded. The average does not change, because the node may be dead.
+     * Records that a node did not answer in time, or reported that it is overloaded. The average does not change,
+     * because the node may be dead.
      *
      * @param sentNanos when the call was sent
      * @return whether the node has answered another call since then
@@ -150,7 +153,10 @@ final class CallLimit {
         void close();
     }
 
-    /** Releases the permit of a call that takes longer than a response needs: it waits for a lock at the node, where that costs nothing. */
+    /**
+     * Releases the permit of a call that takes longer than a response needs: it waits for a lock at the node, where
+     * that costs nothing.
+     */
     void releaseAfter(Permit permit, long nanos) {
         if (permits.availablePermits() < limit / 2) {
             CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run)

@@ -31,9 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection to each node, opened when it is first used. Thread safe. Only this class knows which transport gRPC uses: OkHttp, because a short command starts faster with it than with Netty.
+ * One connection to each node, opened when it is first used. Thread safe. Only this class knows which transport gRPC
+ * uses: OkHttp, because a short command starts faster with it than with Netty.
  *
- * <p>A connection can be dead without being closed: the node lost power, or a firewall forgot the connection. The keep-alive of gRPC finds that after 10 s at the earliest, which is longer than many leases. Therefore a connection is replaced as soon as a caller reports that a response is missing and nothing else has arrived either.
+ * <p>A connection can be dead without being closed: the node lost power, or a firewall forgot the connection. The
+ * keep-alive of gRPC finds that after 10 s at the earliest, which is longer than many leases. Therefore a connection is
+ * replaced as soon as a caller reports that a response is missing and nothing else has arrived either.
  */
 public final class Channels implements Endpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Channels.class);
@@ -49,16 +52,23 @@ public final class Channels implements Endpoints {
     /** Common firewalls and load balancers forget an idle connection after 4 minutes or more. */
     private static final long IDLE_MINUTES = 3;
 
-    /** A younger connection is not replaced. Otherwise callers with short time limits could open one after the other. */
+    /**
+     * A younger connection is not replaced. Otherwise callers with short time limits could open one after the other.
+     */
     private static final long MIN_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** While a connection is being opened, it is not replaced before this time. On a busy machine, that can take longer than the time limits of several calls. */
+    /**
+     * While a connection is being opened, it is not replaced before this time. On a busy machine, that can take longer
+     * than the time limits of several calls.
+     */
     private static final long MAX_OPENING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** A replaced connection stays open for its calls. This is the time between two checks whether they have ended. */
     private static final long RETIRE_SECONDS = 5;
 
-    /** The first calls of a connection do not use the shared stream: a short command ends before the stream would help. */
+    /**
+     * The first calls of a connection do not use the shared stream: a short command ends before the stream would help.
+     */
     private static final int SINGLE_CALLS = 8;
 
     private final Map<String, Connection> open = new ConcurrentHashMap<>();
@@ -170,7 +180,8 @@ public final class Channels implements Endpoints {
     /**
      * {@inheritDoc}
      *
-     * <p>The cause may affect the connections to other nodes too. So each of them is replaced unless it has received something since the unanswered request was sent.
+     * <p>The cause may affect the connections to other nodes too. So each of them is replaced unless it has received
+     * something since the unanswered request was sent.
      */
     @Override
     public void noAnswer(String endpoint, long waitedNanos) {

@@ -9,13 +9,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells whether nodes belong to the same cluster. A client must use only one cluster, because two clusters would grant the same lock twice. Thread safe.
+ * Tells whether nodes belong to the same cluster. A client must use only one cluster, because two clusters would grant
+ * the same lock twice. Thread safe.
  *
  * <p>Clusters are different if their names are different or they have no member in common. Nodes of all versions report
  * both. {@link ClusterSelection} compares the ids of clusters.
  */
 final class ClusterIdentity {
-    /** If no node of the known cluster has answered for this time, it may have been moved or restored at other addresses. */
+    /**
+     * If no node of the known cluster has answered for this time, it may have been moved or restored at other
+     * addresses.
+     */
     private static final long REMEMBERED_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private final Set<String> verified = ConcurrentHashMap.newKeySet();

@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens the sockets to one node, and records when data last arrived. Thread safe.
  *
- * <p>gRPC sets no time limit for connecting: the operating system would try for two minutes to reach a host that is switched off. gRPC also logs each failed name resolution with a stack trace. Therefore it gets the host name unresolved, and the name is resolved here for each new connection.
+ * <p>gRPC sets no time limit for connecting: the operating system would try for two minutes to reach a host that is
+ * switched off. gRPC also logs each failed name resolution with a stack trace. Therefore it gets the host name
+ * unresolved, and the name is resolved here for each new connection.
  */
 final class NodeSockets extends SocketFactory {
     private static final int CONNECT_TIMEOUT_MILLIS = 5_000;

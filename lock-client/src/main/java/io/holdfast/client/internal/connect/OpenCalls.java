@@ -12,9 +12,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the calls of a {@link SharedStream} that wait for a response, and fails each of them at its deadline. Thread safe.
+ * Keeps the calls of a {@link SharedStream} that wait for a response, and fails each of them at its deadline. Thread
+ * safe.
  *
- * <p>There is one timer, for the earliest deadline. If each virtual thread waited with its own time limit, the JDK would wake its timer thread twice for each call.
+ * <p>There is one timer, for the earliest deadline. If each virtual thread waited with its own time limit, the JDK
+ * would wake its timer thread twice for each call.
  */
 final class OpenCalls {
     /** Minimum time between two checks, because each one reads all calls. */

@@ -11,7 +11,9 @@ import java.util.Optional;
 /**
  * Recognizes the Raft port of a node, which is often configured by mistake instead of the client port.
  *
- * <p>A node sends {@code HFR1} to each connection at its Raft port. If it then receives the start of an HTTP/2 connection, it answers with the address for clients: {@code HOLDFAST-CLIENT host:port} and a line end. Older versions do not answer.
+ * <p>A node sends {@code HFR1} to each connection at its Raft port. If it then receives the start of an HTTP/2
+ * connection, it answers with the address for clients: {@code HOLDFAST-CLIENT host:port} and a line end. Older versions
+ * do not answer.
  */
 final class RaftPortProbe {
     private static final int TIMEOUT_MILLIS = 500;

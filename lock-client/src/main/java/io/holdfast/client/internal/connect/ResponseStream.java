@@ -13,7 +13,10 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A call with one request and many responses. For one thread. The node sends only as many responses as this thread takes, plus a few. */
+/**
+ * A call with one request and many responses. For one thread. The node sends only as many responses as this thread
+ * takes, plus a few.
+ */
 public final class ResponseStream<Q, R> implements AutoCloseable {
     /** Responses that can be on their way while the thread handles one. */
     private static final int AHEAD = 2;

@@ -4,15 +4,24 @@ import io.holdfast.client.spi.ClientClock;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
-/** Decides how long to wait for the response to a request, and when to send the same request again. For one request and one thread. */
+/**
+ * Decides how long to wait for the response to a request, and when to send the same request again. For one request and
+ * one thread.
+ */
 public final class RetrySchedule {
     /** Time limit of one attempt while responses are fast. */
     static final long ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_000);
 
-    /** An attempt may take this many times as long as a usual response. With less, busy nodes would get the same requests again and again. */
+    /**
+     * An attempt may take this many times as long as a usual response. With less, busy nodes would get the same
+     * requests again and again.
+     */
     static final int ATTEMPT_FACTOR = 4;
 
-    /** No attempt starts with less time than this: it would probably fail, and leave it unknown whether the request had an effect. */
+    /**
+     * No attempt starts with less time than this: it would probably fail, and leave it unknown whether the request had
+     * an effect.
+     */
     static final long MIN_ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** With a short timeout, the minimum is this part of the timeout. */

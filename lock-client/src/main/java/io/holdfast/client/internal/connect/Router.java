@@ -41,7 +41,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends requests to the leader, and repeats them until a node answers or the timeout ends. Thread safe.
  *
- * <p>A repeated request is the same message with the same id, so the cluster applies it once. Each attempt has a short time limit of its own, because a node can be frozen or unreachable.
+ * <p>A repeated request is the same message with the same id, so the cluster applies it once. Each attempt has a short
+ * time limit of its own, because a node can be frozen or unreachable.
  */
 public final class Router implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
@@ -153,7 +154,8 @@ public final class Router implements AutoCloseable {
      *
      * @param blockNanos how long the node may wait before it answers, for example for a lock
      * @param callTimeout how long to try, not counting {@code blockNanos}
-     * @throws HoldfastException if a retry is of no use, no node answers in time, or this client has too many open calls
+     * @throws HoldfastException if a retry is of no use, no node answers in time, or this client has too many open
+     *     calls
      */
     public <Q, R> Answered<R> call(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout)
             throws InterruptedException {
@@ -168,7 +170,10 @@ public final class Router implements AutoCloseable {
         }
     }
 
-    /** Like {@link #call}, for a request that renews a place in a queue. Like other renewals, it does not wait behind new calls. */
+    /**
+     * Like {@link #call}, for a request that renews a place in a queue. Like other renewals, it does not wait behind
+     * new calls.
+     */
     public <Q, R> Answered<R> callAgain(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout)
             throws InterruptedException {
         requireOneCluster(callTimeout);
@@ -266,7 +271,10 @@ public final class Router implements AutoCloseable {
         }
     }
 
-    /** Sends a request outside of the caller's gRPC context: if the application cancels that one, a lock must still be released. */
+    /**
+     * Sends a request outside of the caller's gRPC context: if the application cancels that one, a lock must still be
+     * released.
+     */
     private <Q, R> R send(MethodDescriptor<Q, R> method, Q request, String endpoint, long limitNanos, Context context) {
         long sentNanos = clock.nanoTime();
         Context before = context.attach();
@@ -360,7 +368,10 @@ public final class Router implements AutoCloseable {
         return known != null ? known : all.get(Math.floorMod(next, all.size()));
     }
 
-    /** {@return as {@link #target}, but only a node that was verified: a node of another cluster would answer that the lock is not held} */
+    /**
+     * {@return as {@link #target}, but only a node that was verified: a node of another cluster would answer that the
+     * lock is not held}
+     */
     public String renewalTarget() {
         String first = target();
         List<String> all = endpoints;
@@ -374,7 +385,10 @@ public final class Router implements AutoCloseable {
         return first;
     }
 
-    /** Continues with the next node after one did not answer. Later calls do so too: a call with time for one attempt must not get the same frozen node each time. */
+    /**
+     * Continues with the next node after one did not answer. Later calls do so too: a call with time for one attempt
+     * must not get the same frozen node each time.
+     */
     public void skip(String endpoint) {
         if (endpoint.equals(leader)) {
             leader = null;
@@ -550,7 +564,8 @@ public final class Router implements AutoCloseable {
     }
 
     /**
-     * Checks before the first request that the configured nodes belong to one cluster. Otherwise two clients with the same endpoints in a different order could get the same lock from two clusters.
+     * Checks before the first request that the configured nodes belong to one cluster. Otherwise two clients with the
+     * same endpoints in a different order could get the same lock from two clusters.
      *
      * @throws HoldfastException.InvalidArgument if they belong to several clusters
      * @throws HoldfastException.Unavailable if no node answers

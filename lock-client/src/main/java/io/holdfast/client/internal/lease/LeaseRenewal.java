@@ -7,7 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews one lease after a third of its TTL, and retries as long as there is time. Reports the loss at the deadline, whatever the network does.
+ * Renews one lease after a third of its TTL, and retries as long as there is time. Reports the loss at the deadline,
+ * whatever the network does.
  *
  * <p>Runs on the thread of the watchdog, except {@link #stop}.
  */
@@ -145,7 +146,10 @@ public final class LeaseRenewal implements RenewalSender.Result {
         }
     }
 
-    /** A third of the TTL after the last answered request, minus a random part, so that the clients do not all renew at the same time. */
+    /**
+     * A third of the TTL after the last answered request, minus a random part, so that the clients do not all renew at
+     * the same time.
+     */
     private long nextRenewalNanos() {
         long third = lease.ttl().toNanos() / 3;
         return lease.sentNanos() + third - clock.jitter(third / 10 + 1);

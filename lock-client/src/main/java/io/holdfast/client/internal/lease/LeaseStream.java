@@ -20,14 +20,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews many leases over one stream. Only one message waits for its response at a time; renewals that become due meanwhile go into the next one. If a node does not answer in time, the stream moves to another node.
+ * Renews many leases over one stream. Only one message waits for its response at a time; renewals that become due
+ * meanwhile go into the next one. If a node does not answer in time, the stream moves to another node.
  *
  * <p>Runs on the thread of the watchdog. Responses arrive on other threads, and are passed to it.
  */
 public final class LeaseStream implements RenewalSender {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseStream.class);
 
-    /** Renewals with a shorter time limit have a stream of their own, or their time-outs would end the stream of the others. */
+    /**
+     * Renewals with a shorter time limit have a stream of their own, or their time-outs would end the stream of the
+     * others.
+     */
     private static final long SHORT_LIMIT_NANOS = 500_000_000;
 
     /** A renewal waits for this part of its time limit, so that others can join the message. */
@@ -192,7 +196,10 @@ public final class LeaseStream implements RenewalSender {
         planNext();
     }
 
-    /** The message is too large, or one of its renewals is invalid. So it is repeated in halves, until only the invalid renewal is left. */
+    /**
+     * The message is too large, or one of its renewals is invalid. So it is repeated in halves, until only the invalid
+     * renewal is left.
+     */
     private void refused(RenewalBatch batch, CallFailure failure) {
         if (batch.size() == 1) {
             batch.renewals()

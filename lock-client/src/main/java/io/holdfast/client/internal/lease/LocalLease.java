@@ -6,7 +6,8 @@ import java.time.Duration;
 /**
  * How long this process may rely on a lease, by its own clock. All grants that have one lease share it. Thread safe.
  *
- * <p>The deadline is {@code sent + TTL × (1 − drift)}, where {@code sent} is the time at which the last answered request was <em>sent</em>. So the deadline passes before the lease expires in the cluster.
+ * <p>The deadline is {@code sent + TTL × (1 − drift)}, where {@code sent} is the time at which the last answered
+ * request was <em>sent</em>. So the deadline passes before the lease expires in the cluster.
  */
 public final class LocalLease {
     /** If the wall clock has advanced this much more than the monotonic clock, the machine was probably suspended. */

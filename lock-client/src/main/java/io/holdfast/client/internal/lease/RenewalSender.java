@@ -8,7 +8,10 @@ import io.holdfast.v1.RenewRequest;
 
 /** Sends renewals. Called on the thread of the {@link Watchdog}. */
 public interface RenewalSender {
-    /** Sends a renewal soon, and does not wait for the response. If it succeeds, the lease is extended before the result is reported. */
+    /**
+     * Sends a renewal soon, and does not wait for the response. If it succeeds, the lease is extended before the result
+     * is reported.
+     */
     void renew(Due due);
 
     /**

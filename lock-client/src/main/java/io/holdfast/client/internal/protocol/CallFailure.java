@@ -94,7 +94,10 @@ public record CallFailure(
         };
     }
 
-    /** gRPC's own message does not tell a refused connection from a certificate that is not trusted. The innermost cause does. */
+    /**
+     * gRPC's own message does not tell a refused connection from a certificate that is not trusted. The innermost cause
+     * does.
+     */
     private static String withCause(String message, StatusRuntimeException e) {
         Throwable root = rootCause(e);
         if (isConnectFailure(e)) {

@@ -7,9 +7,11 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /**
- * Describes this process in locks and sessions for which the caller gave no label: {@code Java process user@host pid application}.
+ * Describes this process in locks and sessions for which the caller gave no label: {@code Java process user@host pid
+ * application}.
  *
- * <p>The description is sent in the label field of the protocol, so every tool shows it. Its first words distinguish it from a label that a program has set, because a program must read back the label that it gave, also an empty one.
+ * <p>The description is sent in the label field of the protocol, so every tool shows it. Its first words distinguish it
+ * from a label that a program has set, because a program must read back the label that it gave, also an empty one.
  */
 public final class ProcessLabel {
     /** The limit of the protocol. */
@@ -35,7 +37,10 @@ public final class ProcessLabel {
         return given.isEmpty() ? LABEL : RequestFields.text("owner_label", given);
     }
 
-    /** {@return the label that a program gave, from the label field of a response; empty if the field describes a process} */
+    /**
+     * {@return the label that a program gave, from the label field of a response; empty if the field describes a
+     * process}
+     */
     static String given(String field) {
         return field.startsWith(PREFIX) && FORM.matcher(field).matches() ? "" : field;
     }
@@ -43,7 +48,8 @@ public final class ProcessLabel {
     /**
      * Creates a label.
      *
-     * @param command the main class or jar file of the process, and its arguments. The label omits the arguments, because they can contain secrets
+     * @param command the main class or jar file of the process, and its arguments. The label omits the arguments,
+     *     because they can contain secrets
      */
     static String of(String user, String host, long pid, String command) {
         String program = command.split(" ", 2)[0];

@@ -20,7 +20,10 @@ public final class RequestFields {
 
     private RequestFields() {}
 
-    /** Returns the text if it can be encoded as UTF-8. Protobuf would replace an unpaired surrogate with a question mark. */
+    /**
+     * Returns the text if it can be encoded as UTF-8. Protobuf would replace an unpaired surrogate with a question
+     * mark.
+     */
     public static String text(String field, String value) {
         for (int i = 0; i < value.length(); i++) {
             char c = value.charAt(i);

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
-/** A proxy for a port of this machine. It can forget its connections as a firewall does: they stay open, but no data passes. */
+/**
+ * A proxy for a port of this machine. It can forget its connections as a firewall does: they stay open, but no data
+ * passes.
+ */
 final class DeadConnections implements AutoCloseable {
     private final ServerSocket listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final int target;

@@ -43,7 +43,8 @@ import java.util.function.LongSupplier;
 /**
  * Converts requests of the public API to commands of the lock table.
  *
- * <p>Each method first checks all fields of the request, and throws an {@link ApiException} that lists everything that is wrong.
+ * <p>Each method first checks all fields of the request, and throws an {@link ApiException} that lists everything that
+ * is wrong.
  */
 public final class CommandMapper {
     /** Maximum number of leases of each kind that one request renews. */

@@ -30,7 +30,10 @@ import java.util.function.Function;
 public final class ViewMapper {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** Limit for the holders of one lock, and for its waiters. A response with both is smaller than 4 MiB, the default limit of clients. */
+    /**
+     * Limit for the holders of one lock, and for its waiters. A response with both is smaller than 4 MiB, the default
+     * limit of clients.
+     */
     private static final int MAX_LIST_BYTES = 1 << 20;
 
     private static final int HANDLE_BYTES = 8;

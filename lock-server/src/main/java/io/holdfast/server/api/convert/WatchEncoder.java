@@ -15,7 +15,10 @@ import io.holdfast.v1.WatchEvent;
 import io.holdfast.v1.WatchEvent.Kind;
 import io.holdfast.v1.WatchResponse;
 
-/** Converts events to messages of the public API. Concatenated protobuf messages are one message, so each event is encoded only once for all watchers. */
+/**
+ * Converts events to messages of the public API. Concatenated protobuf messages are one message, so each event is
+ * encoded only once for all watchers.
+ */
 public final class WatchEncoder implements EventEncoder {
     @Override
     public byte[] head(long completeTo) {

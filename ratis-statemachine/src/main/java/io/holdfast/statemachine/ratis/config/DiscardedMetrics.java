@@ -14,7 +14,8 @@ import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Discards what Ratis measures. Nodes have metrics of their own, and those of Ratis take 4 % of the processor time of a leader.
+ * Discards what Ratis measures. Nodes have metrics of their own, and those of Ratis take 4 % of the processor time of a
+ * leader.
  *
  * <p>Ratis finds this class as a service provider.
  */

@@ -13,10 +13,13 @@ import java.util.regex.Pattern;
  * @param cluster name of the cluster. Nodes of different clusters do not communicate
  * @param nodeId id of this node, which is one of the members
  * @param members the members at the first start of the cluster. Later the log contains the current members
- * @param bindAddress host:port on which this node listens for Raft, which can differ from the address that other nodes use
+ * @param bindAddress host:port on which this node listens for Raft, which can differ from the address that other nodes
+ *     use
  * @param folder the data folder, which only one process can use at a time
- * @param electionTimeoutMin a follower becomes a candidate if it receives nothing from the leader for a random time between this value and {@code electionTimeoutMax}
- * @param electionTimeoutMax see {@code electionTimeoutMin}. A leader that receives no answer from a majority for this time gives up its role
+ * @param electionTimeoutMin a follower becomes a candidate if it receives nothing from the leader for a random time
+ *     between this value and {@code electionTimeoutMax}
+ * @param electionTimeoutMax see {@code electionTimeoutMin}. A leader that receives no answer from a majority for this
+ *     time gives up its role
  * @param diskReserveBytes space that should stay free on the data disk. A leader with less transfers leadership
  * @param snapshots when to take snapshots
  * @param keyspaces the types of the keyspaces for clients of other protocols, the same on every node
@@ -35,7 +38,10 @@ public record RaftNodeConfig(
         List<KeyspaceType> keyspaces,
         PeerTls tls) {
 
-    /** Copies the lists and rejects invalid values. The two election timeouts must differ, because nodes that become candidates at the same time elect no leader. */
+    /**
+     * Copies the lists and rejects invalid values. The two election timeouts must differ, because nodes that become
+     * candidates at the same time elect no leader.
+     */
     public RaftNodeConfig {
         members = List.copyOf(members);
         keyspaces = List.copyOf(keyspaces);

@@ -27,7 +27,10 @@ public final class RaftPeers {
                 .build();
     }
 
-    /** {@return a request that changes the members. The leader refuses it if its members are not those in {@code before}, because of another change in the meantime} */
+    /**
+     * {@return a request that changes the members. The leader refuses it if its members are not those in
+     * {@code before}, because of another change in the meantime}
+     */
     public static SetConfigurationRequest change(
             RaftPeerId leader,
             RaftGroupId groupId,

@@ -14,7 +14,10 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/** Creates the settings of Ratis from the configuration of a node. Each setting that differs from the default of Ratis has a comment with the reason. */
+/**
+ * Creates the settings of Ratis from the configuration of a node. Each setting that differs from the default of Ratis
+ * has a comment with the reason.
+ */
 public final class RaftSettings {
     private static final SizeInBytes APPEND_BUFFER = SizeInBytes.valueOf("4MB");
 
@@ -26,7 +29,10 @@ public final class RaftSettings {
 
     private static final SizeInBytes SEGMENT = SizeInBytes.valueOf("16MB");
 
-    /** No file of the log reaches this size. A file is larger than a segment, because Ratis allocates space in advance and checks the size before it appends. */
+    /**
+     * No file of the log reaches this size. A file is larger than a segment, because Ratis allocates space in advance
+     * and checks the size before it appends.
+     */
     public static final long MAX_SEGMENT_FILE_BYTES = SEGMENT.getSize() + 4 * APPEND_BUFFER.getSize();
 
     private RaftSettings() {}

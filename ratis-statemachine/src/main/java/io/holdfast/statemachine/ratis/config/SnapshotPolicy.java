@@ -6,8 +6,12 @@ import java.time.Duration;
  * Defines when a node takes a snapshot, and how many snapshots it keeps.
  *
  * @param logBytes a snapshot is due after this size of new log entries, ≥ 1. It limits what a restart must replay
- * @param changes a snapshot is due after this number of changed records, ≥ 1. Applying log entries stops while they are collected, which takes some tens of milliseconds for 65,536 records. Records of the history count only after twelve intervals
- * @param interval minimum time between two snapshots that are due because of {@code changes}. It saves writing records several times that change all the time, such as renewed leases. It does not apply after four times as many changes
+ * @param changes a snapshot is due after this number of changed records, ≥ 1. Applying log entries stops while they are
+ *     collected, which takes some tens of milliseconds for 65,536 records. Records of the history count only after
+ *     twelve intervals
+ * @param interval minimum time between two snapshots that are due because of {@code changes}. It saves writing records
+ *     several times that change all the time, such as renewed leases. It does not apply after four times as many
+ *     changes
  * @param keep number of snapshots to keep, ≥ 2, because a follower can be receiving the second newest
  */
 public record SnapshotPolicy(long logBytes, int changes, Duration interval, int keep) {
@@ -17,10 +21,15 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
     /** After this multiple of the changes, the interval does not apply. */
     private static final int URGENT_FACTOR = 4;
 
-    /** History counts only after this many intervals. Collecting it is quick, and most of it is outdated within a minute and then never written. */
+    /**
+     * History counts only after this many intervals. Collecting it is quick, and most of it is outdated within a minute
+     * and then never written.
+     */
     private static final int HISTORY_INTERVALS = 12;
 
-    /** Ratis keeps several objects in memory for each entry, even for a small one, until a snapshot deletes the entry. */
+    /**
+     * Ratis keeps several objects in memory for each entry, even for a small one, until a snapshot deletes the entry.
+     */
     private static final int MAX_ENTRIES = 250_000;
 
     /** The limits of the members differ by less than a quarter. */
@@ -43,7 +52,8 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
     public record ChangeCounts(int live, int history) {}
 
     /**
-     * Returns the policy for one member. All nodes apply the same log, so with equal limits they would all be busy with a snapshot at the same time.
+     * Returns the policy for one member. All nodes apply the same log, so with equal limits they would all be busy with
+     * a snapshot at the same time.
      *
      * @param position the position of the member among all of them, from 0
      * @param members the number of members
@@ -58,12 +68,18 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
                 keep);
     }
 
-    /** {@return the size that an entry adds towards {@link #logBytes}. It has a minimum, which limits the number of entries} */
+    /**
+     * {@return the size that an entry adds towards {@link #logBytes}. It has a minimum, which limits the number of
+     * entries}
+     */
     public long countedBytes(int entryBytes) {
         return Math.max(entryBytes, Math.ceilDiv(logBytes, MAX_ENTRIES));
     }
 
-    /** Returns whether a snapshot is due after this size of log entries, these changes and this time since the previous one. */
+    /**
+     * Returns whether a snapshot is due after this size of log entries, these changes and this time since the previous
+     * one.
+     */
     public boolean isDue(long logged, ChangeCounts changed, long sinceNanos) {
         return logged >= logBytes
                 || changed.live >= (long) URGENT_FACTOR * changes

@@ -13,7 +13,10 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
-/** Reads {@code raft-meta.conf}, in which Ratis stores the newest applied list of members. If Ratis cannot read this file, it only logs that and uses the members of the first start. */
+/**
+ * Reads {@code raft-meta.conf}, in which Ratis stores the newest applied list of members. If Ratis cannot read this
+ * file, it only logs that and uses the members of the first start.
+ */
 public final class ConfigurationFile {
     public static final String FILE = "raft-meta.conf";
 

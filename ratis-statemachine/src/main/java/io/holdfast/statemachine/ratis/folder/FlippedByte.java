@@ -3,7 +3,8 @@ package io.holdfast.statemachine.ratis.folder;
 /**
  * Checks whether a single changed byte explains why data does not match its CRC32C.
  *
- * <p>The checksum is linear: an error changes it by a value that depends only on the error and its distance from the end. This class reverses the checksum byte by byte until the difference is one that a single byte causes.
+ * <p>The checksum is linear: an error changes it by a value that depends only on the error and its distance from the
+ * end. This class reverses the checksum byte by byte until the difference is one that a single byte causes.
  */
 final class FlippedByte {
     private static final int POLYNOMIAL = 0x82f63b78; // of CRC32C, in reversed bit order
@@ -26,7 +27,8 @@ final class FlippedByte {
     private FlippedByte() {}
 
     /**
-     * Returns whether a single byte can be the cause. For other errors the result is wrong with a probability of 2^-24 for each byte.
+     * Returns whether a single byte can be the cause. For other errors the result is wrong with a probability of 2^-24
+     * for each byte.
      *
      * @param difference the calculated checksum XOR the stored one; not 0
      * @param length number of bytes that the checksum covers

@@ -12,9 +12,15 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Syncs the names of files in the folder of Ratis to the disk. It skips the sync if the modification time of the folder has not changed. Thread safe. */
+/**
+ * Syncs the names of files in the folder of Ratis to the disk. It skips the sync if the modification time of the folder
+ * has not changed. Thread safe.
+ */
 public final class GroupFolderSync implements FolderSync {
-    /** File systems update the modification time in steps of a few milliseconds. Two changes within a step have the same time. */
+    /**
+     * File systems update the modification time in steps of a few milliseconds. Two changes within a step have the same
+     * time.
+     */
     private static final long TIME_STEP_MILLIS = 50;
 
     private final GroupFolder folder;

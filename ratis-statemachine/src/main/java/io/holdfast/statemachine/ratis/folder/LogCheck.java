@@ -16,11 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the complete log before Ratis opens it. Ratis would take some kinds of damage for the end of the log, and would refuse files that a crash can leave behind.
+ * Checks the complete log before Ratis opens it. Ratis would take some kinds of damage for the end of the log, and
+ * would refuse files that a crash can leave behind.
  *
- * <p>Each record must match its checksum, and the log indexes must be consecutive in all files. An incomplete record at the end of the log is removed: a crash interrupted its writing, and it was never confirmed. Everything else is reported as damage.
+ * <p>Each record must match its checksum, and the log indexes must be consecutive in all files. An incomplete record at
+ * the end of the log is removed: a crash interrupted its writing, and it was never confirmed. Everything else is
+ * reported as damage.
  *
- * <p>One kind of damage cannot be detected: records that are missing at the end of the log without a trace, because the last file was cut between two records or deleted.
+ * <p>One kind of damage cannot be detected: records that are missing at the end of the log without a trace, because the
+ * last file was cut between two records or deleted.
  */
 public final class LogCheck {
     private static final Logger LOG = LoggerFactory.getLogger(LogCheck.class);
@@ -50,7 +54,8 @@ public final class LogCheck {
      * Checks and repairs the log, and syncs it to the disk.
      *
      * @param current the folder with the log
-     * @param snapshotIndex log index of the newest snapshot; −1 if there is none. Entries up to this index may be missing
+     * @param snapshotIndex log index of the newest snapshot; −1 if there is none. Entries up to this index may be
+     *     missing
      * @return the first and last entry
      * @throws DamagedDataException if the log is damaged
      * @throws IOException if a file cannot be read or written
@@ -93,7 +98,8 @@ public final class LogCheck {
     }
 
     /**
-     * Deletes files that remained when a crash interrupted Ratis while it deleted old log files. Ratis deletes the newest of them first. The older ones are not needed, but Ratis does not start with such a gap.
+     * Deletes files that remained when a crash interrupted Ratis while it deleted old log files. Ratis deletes the
+     * newest of them first. The older ones are not needed, but Ratis does not start with such a gap.
      *
      * @return the number of deleted files, which were the first in the list
      */
@@ -185,7 +191,9 @@ public final class LogCheck {
     }
 
     /**
-     * Writes the records of the open file again and syncs them to the disk. Ratis assumes that all records in this file are on the disk. But if the process was killed before the sync, or the sync failed, they can be only in the memory of the operating system, which considers them written.
+     * Writes the records of the open file again and syncs them to the disk. Ratis assumes that all records in this file
+     * are on the disk. But if the process was killed before the sync, or the sync failed, they can be only in the
+     * memory of the operating system, which considers them written.
      */
     private void rewrite(SegmentFile file, SegmentBytes bytes, int end) throws IOException {
         try (FileChannel channel = FileChannel.open(file.path(), StandardOpenOption.WRITE)) {

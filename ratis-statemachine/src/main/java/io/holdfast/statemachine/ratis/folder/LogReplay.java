@@ -23,8 +23,8 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 /**
  * Builds the state of a stopped node from its snapshot and its log, without Raft and without a change to its folder.
  *
- * <p>The last entries of a log need not be committed. They are applied like the others: a restore from this state starts
- * a new cluster, in which they are simply requests that took effect.
+ * <p>The last entries of a log need not be committed. They are applied like the others: a restore from this state
+ * starts a new cluster, in which they are simply requests that took effect.
  */
 public final class LogReplay {
     /** Stands for the end of the log. */

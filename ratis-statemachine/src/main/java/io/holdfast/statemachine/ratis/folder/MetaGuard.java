@@ -16,17 +16,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Protects the two files of Ratis that have no checksum: {@code raft-meta} (term and vote) and {@code raft-meta.conf} (members). With wrong content a node could vote twice in a term, or count a majority of the wrong members.
+ * Protects the two files of Ratis that have no checksum: {@code raft-meta} (term and vote) and {@code raft-meta.conf}
+ * (members). With wrong content a node could vote twice in a term, or count a majority of the wrong members.
  *
- * <p>While the node runs, {@link #poll} saves the content of both files with a checksum ({@link MetaSeal}) shortly after each change. The next start then checks:
+ * <p>While the node runs, {@link #poll} saves the content of both files with a checksum ({@link MetaSeal}) shortly
+ * after each change. The next start then checks:
  *
  * <ul>
  *   <li>A file with the saved size and time must have the saved content.
- *   <li>Otherwise the term must not be lower than the saved one, a vote in the same term must be the same, and the members must come from the same or a later log entry, unless the log contains the later ones.
+ *   <li>Otherwise the term must not be lower than the saved one, a vote in the same term must be the same, and the
+ *       members must come from the same or a later log entry, unless the log contains the later ones.
  *   <li>Both files must have the format of Ratis, and the term must not be lower than that of the log.
  * </ul>
  *
- * <p>Two kinds of damage cannot be detected: a change after the last save that looks like one of Ratis (such as another digit in a higher term), and an older copy of the whole folder. Thread safe.
+ * <p>Two kinds of damage cannot be detected: a change after the last save that looks like one of Ratis (such as another
+ * digit in a higher term), and an older copy of the whole folder. Thread safe.
  */
 public final class MetaGuard {
     private static final Logger LOG = LoggerFactory.getLogger(MetaGuard.class);
@@ -94,7 +98,10 @@ public final class MetaGuard {
         }
     }
 
-    /** Replaces files that a full disk has emptied: if Ratis 3.3.0 cannot write a new file, it replaces the old one with an empty file. */
+    /**
+     * Replaces files that a full disk has emptied: if Ratis 3.3.0 cannot write a new file, it replaces the old one with
+     * an empty file.
+     */
     private static void repairEmptyFiles(GroupFolder folder, Optional<MetaSeal> seal, LogCheck.Extent log)
             throws IOException {
         if (isEmpty(folder.meta())) {
@@ -126,7 +133,10 @@ public final class MetaGuard {
         Folders.write(file, meta.bytes());
     }
 
-    /** Uses the saved members if the log contains all later changes. Without a file Ratis reads the members from the log. */
+    /**
+     * Uses the saved members if the log contains all later changes. Without a file Ratis reads the members from the
+     * log.
+     */
     private static void repairConfiguration(
             GroupFolder folder, Optional<MetaSeal.Configuration> saved, LogCheck.Extent log) throws IOException {
         Path file = folder.configuration();
@@ -195,7 +205,8 @@ public final class MetaGuard {
     }
 
     /**
-     * Sets the start of the log that the next save contains. Without it, the copy of the members would be useless as soon as their log entry is deleted.
+     * Sets the start of the log that the next save contains. Without it, the copy of the members would be useless as
+     * soon as their log entry is deleted.
      *
      * @param index log index of the first entry; negative for an empty log, which is ignored
      */
@@ -208,7 +219,10 @@ public final class MetaGuard {
         }
     }
 
-    /** Saves the content of changed files. Must be called regularly, at best every 100 ms or more. Without a change it only reads the times and sizes. */
+    /**
+     * Saves the content of changed files. Must be called regularly, at best every 100 ms or more. Without a change it
+     * only reads the times and sizes.
+     */
     public void poll() {
         runLocked(this::saveIfUnchanged);
     }
@@ -229,7 +243,9 @@ public final class MetaGuard {
         }
     }
 
-    /** Saves the content of both files a last time after Ratis has stopped. Another node can use the folder afterwards. */
+    /**
+     * Saves the content of both files a last time after Ratis has stopped. Another node can use the folder afterwards.
+     */
     public void close() {
         runLocked(() -> {
             isClosed = true;

@@ -7,9 +7,11 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Detects that Ratis could not write the term or the members to the disk. Ratis only logs such a failure, and continues with the values in memory or never becomes a candidate again.
+ * Detects that Ratis could not write the term or the members to the disk. Ratis only logs such a failure, and continues
+ * with the values in memory or never becomes a candidate again.
  *
- * <p>A slow disk is not a failure. While Ratis writes, its temporary file exists, and it deletes this file when it gives up. For one thread.
+ * <p>A slow disk is not a failure. While Ratis writes, its temporary file exists, and it deletes this file when it
+ * gives up. For one thread.
  */
 public final class MetaLag {
     // When Ratis writes several times in a row, the temporary file is missing only for a moment.

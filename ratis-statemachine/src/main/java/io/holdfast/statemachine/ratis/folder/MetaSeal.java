@@ -14,7 +14,8 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * A copy of the two files of Ratis that have no checksum, as this node last saw them. It is stored next to their folder in {@code raft-meta.seal}.
+ * A copy of the two files of Ratis that have no checksum, as this node last saw them. It is stored next to their folder
+ * in {@code raft-meta.seal}.
  *
  * @param metaPrint time and size of {@code raft-meta}
  * @param metaChecksum CRC32C of this file
@@ -56,7 +57,10 @@ public record MetaSeal(Fingerprint metaPrint, long metaChecksum, RaftMeta meta, 
      * @param logStart log index of the first log entry while the file had this content; 0 if it is unknown
      */
     record Configuration(Fingerprint print, long checksum, long index, String content, long logStart) {
-        /** Whether a log contains all changes of the members that this copy lacks. Ratis deletes an entry only after it has written the members in it to the file. */
+        /**
+         * Whether a log contains all changes of the members that this copy lacks. Ratis deletes an entry only after it
+         * has written the members in it to the file.
+         */
         boolean isContinuedBy(LogCheck.Extent log) {
             return log.firstIndex() <= Math.max(index + 1, logStart);
         }

@@ -8,7 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * Moves the data of a node aside until the node knows whether it is a member, because Ratis opens all data that it finds. A restart finds the data again.
+ * Moves the data of a node aside until the node knows whether it is a member, because Ratis opens all data that it
+ * finds. A restart finds the data again.
  *
  * @param group the folder in which Ratis looks for the data
  * @param hidden the folder to which the data is moved, on the same file system
@@ -31,7 +32,9 @@ public record PendingData(GroupFolder group, Path hidden) {
         }
     }
 
-    /** Deletes hidden data. This is safe if this node is not a member, because the members have all committed entries. */
+    /**
+     * Deletes hidden data. This is safe if this node is not a member, because the members have all committed entries.
+     */
     public void delete() throws IOException {
         Folders.delete(hidden);
     }

@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Restores a backup: creates the data of a new node from the checkpoint in the backup. Each first member of the new cluster needs the same checkpoint. */
+/**
+ * Restores a backup: creates the data of a new node from the checkpoint in the backup. Each first member of the new
+ * cluster needs the same checkpoint.
+ */
 public final class RaftSeed {
     private RaftSeed() {}
 
@@ -22,7 +25,8 @@ public final class RaftSeed {
      * @param indexesAhead by how many log indexes the state moves up; the same on all first members
      * @param seed what the id of the new cluster is made from; the same on all first members
      * @return the id of the new cluster, with the log index of the state, after which its log continues
-     * @throws IOException if the node has data already, the files are damaged or written by a newer version, or the data folder cannot be written
+     * @throws IOException if the node has data already, the files are damaged or written by a newer version, or the
+     *     data folder cannot be written
      */
     public static ClusterId plant(RaftNodeConfig config, Path files, long indexesAhead, byte[] seed)
             throws IOException {

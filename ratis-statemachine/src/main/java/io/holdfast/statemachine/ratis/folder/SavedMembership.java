@@ -10,7 +10,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** What a node knows about its membership. It is saved in the data folder before the node acts on it, so that a restart continues in the same way. */
+/**
+ * What a node knows about its membership. It is saved in the data folder before the node acts on it, so that a restart
+ * continues in the same way.
+ */
 public enum SavedMembership {
     /** The node is a member. This is also true if the folder has data but not this file. */
     MEMBER,

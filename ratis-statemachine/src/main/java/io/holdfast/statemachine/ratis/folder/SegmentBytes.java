@@ -10,9 +10,11 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * Reads the records in a log file of Ratis 3.3.0. The file consists of a header, consecutive records, and zeros that Ratis has allocated in advance.
+ * Reads the records in a log file of Ratis 3.3.0. The file consists of a header, consecutive records, and zeros that
+ * Ratis has allocated in advance.
  *
- * <p>It is stricter than the reader of Ratis: a record is invalid if its size field is longer than necessary, or its entry has no content.
+ * <p>It is stricter than the reader of Ratis: a record is invalid if its size field is longer than necessary, or its
+ * entry has no content.
  */
 final class SegmentBytes {
     static final int CHECKSUM_BYTES = 4;
@@ -68,7 +70,10 @@ final class SegmentBytes {
         return bytes.length >= HEADER.length && Arrays.equals(bytes, 0, HEADER.length, HEADER, 0, HEADER.length);
     }
 
-    /** Returns whether the file contains only a header or a part of it, which a crash can leave behind. Ratis deletes such a file. */
+    /**
+     * Returns whether the file contains only a header or a part of it, which a crash can leave behind. Ratis deletes
+     * such a file.
+     */
     boolean isUnused() {
         return written <= HEADER.length && Arrays.equals(bytes, 0, written, HEADER, 0, written);
     }
@@ -114,7 +119,10 @@ final class SegmentBytes {
         return LogEntryProto.parseFrom(ByteBuffer.wrap(bytes, entry, record.end() - CHECKSUM_BYTES - entry));
     }
 
-    /** {@return the end of the record at this position according to its size field, which can be after the end of the file; empty if the size is invalid} */
+    /**
+     * {@return the end of the record at this position according to its size field, which can be after the end of the
+     * file; empty if the size is invalid}
+     */
     OptionalInt endBySize(int offset) {
         int sizeBytes = sizeBytes(offset);
         if (sizeBytes == 0) {
@@ -174,7 +182,10 @@ final class SegmentBytes {
         return Optional.empty();
     }
 
-    /** Returns whether there is a record from this position to the last written byte that is complete except for its size field. */
+    /**
+     * Returns whether there is a record from this position to the last written byte that is complete except for its
+     * size field.
+     */
     boolean isWholeExceptSize(int offset) {
         // The record can end up to four bytes later, because the checksum can end with zeros.
         for (int end = written; end <= Math.min(written + CHECKSUM_BYTES, bytes.length); end++) {

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 /**
  * Checks the data folder and the port before Ratis starts, and creates messages for what is wrong.
  *
- * <p>Ratis would start with the data of another cluster. If the port is in use, it would end the process without a message.
+ * <p>Ratis would start with the data of another cluster. If the port is in use, it would end the process without a
+ * message.
  */
 public final class StartChecks {
     private StartChecks() {}

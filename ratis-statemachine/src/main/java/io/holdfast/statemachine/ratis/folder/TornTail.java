@@ -7,7 +7,10 @@ import java.util.OptionalInt;
 /**
  * Distinguishes an incomplete record at the end of the log, which is normal after a crash, from damage.
  *
- * <p>A record is confirmed only after it was synced to the disk. If the power fails before that, any sectors of the record can be missing: they contain the zeros that were allocated in advance, or the file ends earlier. So at least the part of the record in one sector is missing, and no other record follows. If no part is missing, the record is damaged.
+ * <p>A record is confirmed only after it was synced to the disk. If the power fails before that, any sectors of the
+ * record can be missing: they contain the zeros that were allocated in advance, or the file ends earlier. So at least
+ * the part of the record in one sector is missing, and no other record follows. If no part is missing, the record is
+ * damaged.
  */
 final class TornTail {
     private static final int SECTOR = 512;

@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes this node a member of the cluster if it starts without data, or does not know whether it is a member.
  *
- * <p>It asks the other nodes repeatedly, on its own thread, and executes what {@link JoinDecision} decides. Thread safe.
+ * <p>It asks the other nodes repeatedly, on its own thread, and executes what {@link JoinDecision} decides. Thread
+ * safe.
  */
 public final class Bootstrap implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
@@ -45,7 +46,10 @@ public final class Bootstrap implements AutoCloseable {
     /** A shorter wait is not logged. */
     private static final Duration LOG_DELAY = Duration.ofSeconds(2);
 
-    /** After this time the node opens its unconfirmed data without an answer. This is safe, because the data is complete. */
+    /**
+     * After this time the node opens its unconfirmed data without an answer. This is safe, because the data is
+     * complete.
+     */
     private static final Duration UNCONFIRMED_DATA_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);

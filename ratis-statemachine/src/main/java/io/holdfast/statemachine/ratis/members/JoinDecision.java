@@ -12,17 +12,33 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Decides how a node without data becomes a member: it starts a new cluster, replaces a lost disk, or waits to be added.
+ * Decides how a node without data becomes a member: it starts a new cluster, replaces a lost disk, or waits to be
+ * added.
  *
- * <p>Until this is decided, the node neither votes nor confirms log entries, because it can have lost earlier votes and entries with its disk. The decision depends only on the answers of the other nodes since the process started. For one thread.
+ * <p>Until this is decided, the node neither votes nor confirms log entries, because it can have lost earlier votes and
+ * entries with its disk. The decision depends only on the answers of the other nodes since the process started. For one
+ * thread.
  *
- * <p><b>New cluster.</b> The node starts a cluster with its configured members when it has seen each other member <em>without data</em> and no node with a log. A node that has started the same cluster and has an empty log counts as a node without data, so the order of the decisions does not matter. All nodes come to the same result: there is no log entry before there is a leader, and no leader before a majority has started the cluster. A node that has not decided by then finds nodes with data that list it as a member. It continues like a node with a lost disk, and that majority adds it. So a new cluster starts with all members, or with a majority that the others join. It does not start while one of the members has never been seen.
+ * <p><b>New cluster.</b> The node starts a cluster with its configured members when it has seen each other member
+ * <em>without data</em> and no node with a log. A node that has started the same cluster and has an empty log counts as
+ * a node without data, so the order of the decisions does not matter. All nodes come to the same result: there is no
+ * log entry before there is a leader, and no leader before a majority has started the cluster. A node that has not
+ * decided by then finds nodes with data that list it as a member. It continues like a node with a lost disk, and that
+ * majority adds it. So a new cluster starts with all members, or with a majority that the others join. It does not
+ * start while one of the members has never been seen.
  *
- * <p>This is safe. Assume that this node had confirmed a committed entry and lost it. Then the leader of that time had the entry, too, so it has a log now unless it lost its disk as well. The remaining case is a cluster in which a majority lost their disks. If all lost them, the cluster starts as a new one. (A lost vote matters only if the election was still running when this node had already restarted with an empty disk and asked the others.)
+ * <p>This is safe. Assume that this node had confirmed a committed entry and lost it. Then the leader of that time had
+ * the entry, too, so it has a log now unless it lost its disk as well. The remaining case is a cluster in which a
+ * majority lost their disks. If all lost them, the cluster starts as a new one. (A lost vote matters only if the
+ * election was still running when this node had already restarted with an empty disk and asked the others.)
  *
- * <p><b>Lost disk.</b> Other nodes have data and list this node. It asks the leader to remove it. When it is {@linkplain ProbeRound#isCertainlyNoMember certainly not a member}, it opens an empty log and asks the leader to add it again. The remaining members have all entries that were committed until then, because the removal was committed without the vote of this node.
+ * <p><b>Lost disk.</b> Other nodes have data and list this node. It asks the leader to remove it. When it is
+ * {@linkplain ProbeRound#isCertainlyNoMember certainly not a member}, it opens an empty log and asks the leader to add
+ * it again. The remaining members have all entries that were committed until then, because the removal was committed
+ * without the vote of this node.
  *
- * <p><b>Not a member yet.</b> Other nodes have data, and this node is certainly not a member. It opens an empty log, which a leader needs to add it, and waits.
+ * <p><b>Not a member yet.</b> Other nodes have data, and this node is certainly not a member. It opens an empty log,
+ * which a leader needs to add it, and waits.
  */
 final class JoinDecision {
     private final RaftNodeConfig config;
@@ -112,7 +128,10 @@ final class JoinDecision {
                         details(round));
     }
 
-    /** Decides for a node that was stopped while it waited to be added. It can have become a member in that moment, and then it needs its data. Otherwise the data must be deleted. */
+    /**
+     * Decides for a node that was stopped while it waited to be added. It can have become a member in that moment, and
+     * then it needs its data. Otherwise the data must be deleted.
+     */
     Step withUnconfirmedData(ProbeRound round) {
         if (round.isListed()) {
             return new Step.OpenData();

@@ -11,7 +11,8 @@ import org.apache.ratis.server.protocol.TermIndex;
  */
 public record LogProgress(TermIndex lastEntry, long appliedIndex) {
     /**
-     * The better candidate for an election is greater. A node with an older log would not get the vote of the other one. A node that still replays its log after a restart would win, but could not answer for seconds.
+     * The better candidate for an election is greater. A node with an older log would not get the vote of the other
+     * one. A node that still replays its log after a restart would win, but could not answer for seconds.
      */
     public static final Comparator<LogProgress> AS_CANDIDATE =
             Comparator.comparing(LogProgress::lastEntry).thenComparing(LogProgress::hasCaughtUp);

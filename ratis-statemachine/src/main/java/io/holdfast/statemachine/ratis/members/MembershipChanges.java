@@ -32,7 +32,8 @@ import org.apache.ratis.server.RaftServer;
 /**
  * Adds and removes members if this node is the leader.
  *
- * <p>It first checks whether the change can succeed, because a change that cannot be completed blocks the cluster. Thread safe.
+ * <p>It first checks whether the change can succeed, because a change that cannot be completed blocks the cluster.
+ * Thread safe.
  */
 public final class MembershipChanges {
     private final RaftNodeConfig config;
@@ -210,7 +211,10 @@ public final class MembershipChanges {
         return server.getDivision(groupId).getInfo().isLeaderReady();
     }
 
-    /** {@return this node, and the members that answered the leader recently and also answer now. A change that needs one of the others would block the cluster} */
+    /**
+     * {@return this node, and the members that answered the leader recently and also answer now. A change that needs
+     * one of the others would block the cluster}
+     */
     private List<String> running(List<RaftNodeConfig.Member> members) throws IOException {
         long recentMillis = 2 * config.electionTimeoutMax().toMillis();
         Set<String> recent =

@@ -43,7 +43,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks other nodes for their state in the cluster, and asks a leader to change the members. Keeps its connections until it is closed. Thread safe. */
+/**
+ * Asks other nodes for their state in the cluster, and asks a leader to change the members. Keeps its connections until
+ * it is closed. Thread safe.
+ */
 public final class PeerProbe implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerProbe.class);
 

@@ -7,7 +7,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/** What another node answered when this node asked for its state in the cluster. The state can have changed since then. */
+/**
+ * What another node answered when this node asked for its state in the cluster. The state can have changed since then.
+ */
 sealed interface ProbeResult {
     /**
      * The node did not answer in time, or belongs to another cluster. Nothing is known about its state.
@@ -23,7 +25,8 @@ sealed interface ProbeResult {
      * The node has opened its data of the cluster, which can still be empty.
      *
      * @param nodeId id of the node
-     * @param members the members in the newest configuration that the node knows, committed or not. Empty if the node waits to be added
+     * @param members the members in the newest configuration that the node knows, committed or not. Empty if the node
+     *     waits to be added
      * @param formerMembers the previous members while the members are being changed; otherwise empty
      * @param hasLog whether the node has a log entry or a snapshot
      * @param isLeader whether the node considers itself the leader

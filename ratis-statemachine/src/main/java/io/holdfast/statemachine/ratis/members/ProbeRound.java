@@ -84,11 +84,17 @@ record ProbeRound(String self, Map<String, ProbeResult> results) {
     }
 
     /**
-     * Returns whether this node is certainly not a member in any configuration that can be committed. This requires that no answer lists this node, and that a majority of the members of each known configuration has answered.
+     * Returns whether this node is certainly not a member in any configuration that can be committed. This requires
+     * that no answer lists this node, and that a majority of the members of each known configuration has answered.
      *
-     * <p>Proof: let D be the newest configuration in the answers. Assume that a later configuration with this node was committed. Then a majority of the members of D confirmed the first change after D. At least one of them has answered after that, and its answer would contain the change. D itself does not list this node. If D is not committed yet, the change that leads to D is, because Raft proposes D only then. Since that commit the vote of this node has no effect.
+     * <p>Proof: let D be the newest configuration in the answers. Assume that a later configuration with this node was
+     * committed. Then a majority of the members of D confirmed the first change after D. At least one of them has
+     * answered after that, and its answer would contain the change. D itself does not list this node. If D is not
+     * committed yet, the change that leads to D is, because Raft proposes D only then. Since that commit the vote of
+     * this node has no effect.
      *
-     * <p>The result stays valid: a leader only adds a node that accepts log entries, and this node accepts none until it has opened its data.
+     * <p>The result stays valid: a leader only adds a node that accepts log entries, and this node accepts none until
+     * it has opened its data.
      */
     boolean isCertainlyNoMember() {
         return informed().findAny().isPresent()

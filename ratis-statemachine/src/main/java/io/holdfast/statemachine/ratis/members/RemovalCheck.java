@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Detects that this node was removed from the cluster, and stops it.
  *
- * <p>A removed node does not receive the log entry that removes it. It only loses its leader, and when it becomes a candidate, the leader makes Ratis close it. In both cases this class asks the other nodes. Thread safe.
+ * <p>A removed node does not receive the log entry that removes it. It only loses its leader, and when it becomes a
+ * candidate, the leader makes Ratis close it. In both cases this class asks the other nodes. Thread safe.
  */
 public final class RemovalCheck {
     private static final Logger LOG = LoggerFactory.getLogger(RemovalCheck.class);

@@ -26,7 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells Ratis which checkpoint is the newest. Ratis sends its files to followers that need them, and deletes older log entries. Thread safe.
+ * Tells Ratis which checkpoint is the newest. Ratis sends its files to followers that need them, and deletes older log
+ * entries. Thread safe.
  */
 public final class RatisSnapshots implements StateMachineStorage {
     private static final Logger LOG = LoggerFactory.getLogger(RatisSnapshots.class);
@@ -36,7 +37,8 @@ public final class RatisSnapshots implements StateMachineStorage {
     private volatile @Nullable FileListSnapshotInfo latest;
 
     /**
-     * Makes Ratis ask the state machine for a snapshot by {@code takeSnapshot}, which then calls {@link #set}. Ratis deletes old log entries only after it has received a new snapshot in this way.
+     * Makes Ratis ask the state machine for a snapshot by {@code takeSnapshot}, which then calls {@link #set}. Ratis
+     * deletes old log entries only after it has received a new snapshot in this way.
      *
      * <p>Must not be called on the thread that applies log entries, because Ratis handles the request on that thread.
      */
@@ -55,7 +57,10 @@ public final class RatisSnapshots implements StateMachineStorage {
         }
     }
 
-    /** Returns whether this node is the leader, and a follower needs log entries that are deleted. It can be receiving any of the snapshots then. */
+    /**
+     * Returns whether this node is the leader, and a follower needs log entries that are deleted. It can be receiving
+     * any of the snapshots then.
+     */
     public static boolean isSending(RaftServer server, RaftGroupId groupId) {
         try {
             RaftServer.Division division = server.getDivision(groupId);
@@ -95,7 +100,10 @@ public final class RatisSnapshots implements StateMachineStorage {
     @Override
     public void format() {}
 
-    /** Does nothing, because Ratis calls it on the thread that applies log entries. The {@link Snapshotter} deletes old snapshots. */
+    /**
+     * Does nothing, because Ratis calls it on the thread that applies log entries. The {@link Snapshotter} deletes old
+     * snapshots.
+     */
     @Override
     public void cleanupOldSnapshots(SnapshotRetentionPolicy policy) {}
 }

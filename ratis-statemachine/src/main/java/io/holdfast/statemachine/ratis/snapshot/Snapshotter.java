@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Takes snapshots when {@link SnapshotPolicy} or an operator requires one, and deletes old ones.
  *
- * <p>It uses its own thread, so that applying log entries stops only while the changed records are collected, not while they are written. Thread safe.
+ * <p>It uses its own thread, so that applying log entries stops only while the changed records are collected, not while
+ * they are written. Thread safe.
  */
 public final class Snapshotter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Snapshotter.class);
@@ -145,8 +146,8 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /**
-     * Takes a snapshot for a backup. Its facts come from the lock table, because a second copy of the state need not fit
-     * the heap (invariant I8).
+     * Takes a snapshot for a backup. Its facts come from the lock table, because a second copy of the state need not
+     * fit the heap (invariant I8).
      *
      * @return the snapshot, which the caller must close. Fails like {@link #request}
      */

@@ -3,9 +3,13 @@ package io.holdfast.statemachine.ratis.wire;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a leader repeats its last request to a follower, and what each reply says about the follower's log. It has no thread, clock or network, so that the fault simulation can run the same class.
+ * Decides whether a leader repeats its last request to a follower, and what each reply says about the follower's log.
+ * It has no thread, clock or network, so that the fault simulation can run the same class.
  *
- * <p>A request with entries is repeated unchanged until the follower has answered it. Followers of the first release recognize a repeated request by the index of its first entry alone (Ratis 3.3.0, {@code NavigableIndices.alreadyExists}): while the first request still waits for the disk, a longer one with the same first entry is confirmed although the follower has not stored the additional entries.
+ * <p>A request with entries is repeated unchanged until the follower has answered it. Followers of the first release
+ * recognize a repeated request by the index of its first entry alone (Ratis 3.3.0,
+ * {@code NavigableIndices.alreadyExists}): while the first request still waits for the disk, a longer one with the same
+ * first entry is confirmed although the follower has not stored the additional entries.
  *
  * <p>Only one thread may use it.
  *
@@ -59,7 +63,10 @@ public final class AppendSequence<Q> {
         this.follower = follower;
     }
 
-    /** {@return the request that the follower has not answered yet, which must be sent again before any other; null if there is none} */
+    /**
+     * {@return the request that the follower has not answered yet, which must be sent again before any other; null if
+     * there is none}
+     */
     public @Nullable Q unanswered() {
         return unanswered;
     }
@@ -98,7 +105,9 @@ public final class AppendSequence<Q> {
         follower.resumeAt(firstIndex, wantedIndex);
     }
 
-    /** The follower has rejected the request and no longer works on it, because it knows a newer leader or is not ready. */
+    /**
+     * The follower has rejected the request and no longer works on it, because it knows a newer leader or is not ready.
+     */
     public void rejected() {
         end();
     }

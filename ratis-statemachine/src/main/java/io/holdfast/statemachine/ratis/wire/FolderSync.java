@@ -5,11 +5,13 @@ import java.io.IOException;
 /**
  * Syncs the names of Raft's files to the disk.
  *
- * <p>Ratis syncs the content of a file before it renames the file, but it does not sync the folder. After a power failure the file could have its old name or content.
+ * <p>Ratis syncs the content of a file before it renames the file, but it does not sync the folder. After a power
+ * failure the file could have its old name or content.
  */
 public interface FolderSync {
     /**
-     * Syncs the names of the log files and of the file with term and vote, if they may have changed since the last call.
+     * Syncs the names of the log files and of the file with term and vote, if they may have changed since the last
+     * call.
      *
      * @throws IOException if the disk does not confirm
      */

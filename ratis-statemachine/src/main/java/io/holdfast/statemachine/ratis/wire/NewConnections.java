@@ -18,7 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts the connections of the Raft port, greets them, and keeps them until they have sent their first four bytes. One thread does this for all of them, so that silent connections cost little, even if a program opens hundreds each second. Any thread can call {@link #close}.
+ * Accepts the connections of the Raft port, greets them, and keeps them until they have sent their first four bytes.
+ * One thread does this for all of them, so that silent connections cost little, even if a program opens hundreds each
+ * second. Any thread can call {@link #close}.
  *
  * <p>When the limit is reached, a new connection replaces the oldest one.
  */
@@ -178,7 +180,10 @@ final class NewConnections implements Closeable {
         LockSupport.parkNanos(PAUSE.toNanos()); // the process can have too many open files
     }
 
-    /** Closes the connections that wait here and frees the port. The receiver is not called afterwards, unless this thread is interrupted. */
+    /**
+     * Closes the connections that wait here and frees the port. The receiver is not called afterwards, unless this
+     * thread is interrupted.
+     */
     @Override
     public void close() {
         isClosed = true;

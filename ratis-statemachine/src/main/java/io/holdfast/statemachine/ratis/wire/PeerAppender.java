@@ -23,11 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the leader's log entries and snapshots to one follower. One request is in flight at a time; entries that arrive meanwhile share the next one, so requests grow with the load. {@link AppendSequence} decides what is repeated and what a reply means.
+ * Sends the leader's log entries and snapshots to one follower. One request is in flight at a time; entries that arrive
+ * meanwhile share the next one, so requests grow with the load. {@link AppendSequence} decides what is repeated and
+ * what a reply means.
  *
- * <p>A follower's disk can be slow, and a snapshot takes time. While the sender waits for such a reply, heartbeats go over another connection. Otherwise the follower would become a candidate, and the leader would give up its role.
+ * <p>A follower's disk can be slow, and a snapshot takes time. While the sender waits for such a reply, heartbeats go
+ * over another connection. Otherwise the follower would become a candidate, and the leader would give up its role.
  *
- * <p>The leader reports committed entries together with the next entries, or a few milliseconds later if there are none.
+ * <p>The leader reports committed entries together with the next entries, or a few milliseconds later if there are
+ * none.
  */
 final class PeerAppender extends LogAppenderBase {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAppender.class);
@@ -316,7 +320,10 @@ final class PeerAppender extends LogAppenderBase {
         }
     }
 
-    /** Sends heartbeats while the sender waits for a slow reply, and ends its wait if the follower answers nothing at all. */
+    /**
+     * Sends heartbeats while the sender waits for a slow reply, and ends its wait if the follower answers nothing at
+     * all.
+     */
     private void sendHeartbeats() {
         long pauseMillis = getServer().properties().minRpcTimeoutMs() / 8;
         try {

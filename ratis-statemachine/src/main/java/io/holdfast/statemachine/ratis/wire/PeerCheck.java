@@ -24,9 +24,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
  * <p>Members learn the {@link ClusterId} at different times, because it is made from a log entry:
  *
  * <ul>
- *   <li>A node with the id refuses requests without it, except probes. A sender that has the entry in its log takes
- *       the id from the refusal and repeats its request. A sender without the entry lacks a committed entry, so it
- *       cannot be the leader.
+ *   <li>A node with the id refuses requests without it, except probes. A sender that has the entry in its log takes the
+ *       id from the refusal and repeats its request. A sender without the entry lacks a committed entry, so it cannot
+ *       be the leader.
  *   <li>A node without an id takes that of its leader, unless its own data shows that it belongs to another cluster.
  * </ul>
  */

@@ -23,10 +23,14 @@ import org.apache.ratis.util.NetUtils;
 /**
  * Sends requests to the Raft port of another node and waits for the reply to each.
  *
- * <p>The thread that calls {@link #ask} waits on the connection itself. Other threads may only call {@link #close}. After a failure other than {@link RefusedException} the connection cannot be used again. An interrupt closes it.
+ * <p>The thread that calls {@link #ask} waits on the connection itself. Other threads may only call {@link #close}.
+ * After a failure other than {@link RefusedException} the connection cannot be used again. An interrupt closes it.
  */
 public final class PeerConnection implements Closeable {
-    /** The first bytes that a node sends on each new connection, and again when TLS has started. A frozen process or another service does not send them. */
+    /**
+     * The first bytes that a node sends on each new connection, and again when TLS has started. A frozen process or
+     * another service does not send them.
+     */
     static final byte[] GREETING = "HFR1".getBytes(StandardCharsets.US_ASCII);
 
     /** The first handshake of a process takes hundreds of milliseconds, and longer on a busy machine. */

@@ -16,7 +16,10 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends requests to the other members, and reuses connections. There are as many connections to a member as simultaneous requests. Thread safe. */
+/**
+ * Sends requests to the other members, and reuses connections. There are as many connections to a member as
+ * simultaneous requests. Thread safe.
+ */
 final class PeerConnections implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerConnections.class);
 

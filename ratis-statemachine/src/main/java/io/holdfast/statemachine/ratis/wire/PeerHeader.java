@@ -14,8 +14,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
  *
  * @param node id of the sender
  * @param clusterId the id of its cluster; empty while it knows none
- * @param membersIndex log index of a list of members: in the reply to a probe the sender's newest one, in a request
- *     to change the members the one that the change is meant for
+ * @param membersIndex log index of a list of members: in the reply to a probe the sender's newest one, in a request to
+ *     change the members the one that the change is meant for
  */
 public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLong membersIndex) {
     private static final int NODE = 1000;

@@ -25,11 +25,16 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.RaftServerRpc;
 
-/** Connects Ratis with the other nodes: it serves their requests at the Raft port of this node, and sends requests to theirs. Thread safe. */
+/**
+ * Connects Ratis with the other nodes: it serves their requests at the Raft port of this node, and sends requests to
+ * theirs. Thread safe.
+ */
 final class PeerPort implements RaftServerRpc {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-    /** If a follower needs longer for a piece of a snapshot, the leader sends it again, and the follower recognizes it. */
+    /**
+     * If a follower needs longer for a piece of a snapshot, the leader sends it again, and the follower recognizes it.
+     */
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(10);
 
     private final PeerRpc.Settings settings;

@@ -24,7 +24,8 @@ public final class PeerRpc implements RpcType {
      * The settings of a node's Raft port.
      *
      * @param bind the address on which it listens
-     * @param clientAddress the {@code HOST:PORT} for clients, which is sent to a client that connects to this port by mistake
+     * @param clientAddress the {@code HOST:PORT} for clients, which is sent to a client that connects to this port by
+     *     mistake
      * @param tls encrypts the connections and checks the certificates of other nodes
      * @param folders syncs the files of this node before other nodes rely on them
      * @param log tells which entries this node can confirm
@@ -61,7 +62,10 @@ public final class PeerRpc implements RpcType {
         return parameters;
     }
 
-    /** {@return the longest time that a leader sends nothing to an idle follower. It is a fifth of that of Ratis, so that followers can tell sooner that a leader has ended} */
+    /**
+     * {@return the longest time that a leader sends nothing to an idle follower. It is a fifth of that of Ratis, so
+     * that followers can tell sooner that a leader has ended}
+     */
     public static Duration heartbeatInterval(Duration electionTimeoutMin) {
         return electionTimeoutMin.dividedBy(10);
     }

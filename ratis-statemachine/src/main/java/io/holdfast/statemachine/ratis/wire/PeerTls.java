@@ -24,7 +24,9 @@ import org.slf4j.LoggerFactory;
 /**
  * TLS between nodes. Both sides show a certificate, and each checks that it belongs to a member. Thread safe.
  *
- * <p>A certificate belongs to a member if the authority of the nodes has signed it, and one of its subject alternative names is the host of a member's {@code raft} or {@code client} address. The second condition keeps applications out, whose certificates can be from the same authority.
+ * <p>A certificate belongs to a member if the authority of the nodes has signed it, and one of its subject alternative
+ * names is the host of a member's {@code raft} or {@code client} address. The second condition keeps applications out,
+ * whose certificates can be from the same authority.
  */
 public final class PeerTls {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTls.class);
@@ -54,7 +56,8 @@ public final class PeerTls {
      * Returns TLS with the certificate of this node.
      *
      * @param context has the certificate, and trusts the authority of the nodes. It does not check host names
-     * @param isRequired whether all connections must have TLS. Otherwise this node uses it with the nodes that support it
+     * @param isRequired whether all connections must have TLS. Otherwise this node uses it with the nodes that support
+     *     it
      */
     public static PeerTls of(SSLContext context, boolean isRequired) {
         return new PeerTls(Optional.of(context), isRequired);
@@ -98,7 +101,8 @@ public final class PeerTls {
     }
 
     /**
-     * Starts TLS on a connection that another process has opened, and requires a certificate from the authority of the nodes. {@link #isMember} tells whether it is that of a member.
+     * Starts TLS on a connection that another process has opened, and requires a certificate from the authority of the
+     * nodes. {@link #isMember} tells whether it is that of a member.
      *
      * @param socket the connection
      * @param in its input, which begins with the first bytes of the other side
@@ -113,7 +117,10 @@ public final class PeerTls {
         return encrypted;
     }
 
-    /** Only this method of the factory accepts an input stream. With a buffered one, each record needs a single system call. */
+    /**
+     * Only this method of the factory accepts an input stream. With a buffered one, each record needs a single system
+     * call.
+     */
     private SSLSocket layer(Socket socket, InputStream in) throws IOException {
         return (SSLSocket) context.orElseThrow().getSocketFactory().createSocket(socket, in, true);
     }

@@ -34,12 +34,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the requests of other nodes at the Raft port, one after the other, on a thread per connection. {@link NewConnections} accepts the connections. Thread safe.
+ * Answers the requests of other nodes at the Raft port, one after the other, on a thread per connection.
+ * {@link NewConnections} accepts the connections. Thread safe.
  *
- * <p>The number of connections is limited. When the limit is reached, a new connection replaces the one that has been silent for the longest time, so that idle connections cannot keep nodes from electing a leader.
+ * <p>The number of connections is limited. When the limit is reached, a new connection replaces the one that has been
+ * silent for the longest time, so that idle connections cannot keep nodes from electing a leader.
  */
 final class RaftPortListener implements Closeable {
-    /** The port keeps this many connections that have begun a request, and the same number of silent ones. The members of a cluster need far fewer. */
+    /**
+     * The port keeps this many connections that have begun a request, and the same number of silent ones. The members
+     * of a cluster need far fewer.
+     */
     static final int MAX_CONNECTIONS = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftPortListener.class);
@@ -66,7 +71,9 @@ final class RaftPortListener implements Closeable {
     private final RaftPortCounts counts;
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
 
-    /** Threads are reused, because a program that connects again and again would otherwise start hundreds each second. */
+    /**
+     * Threads are reused, because a program that connects again and again would otherwise start hundreds each second.
+     */
     private final ExecutorService threads = Executors.newCachedThreadPool(
             Thread.ofPlatform().daemon().name("holdfast-raft-peer").factory());
 
@@ -90,7 +97,8 @@ final class RaftPortListener implements Closeable {
      * Creates a listener that does not listen yet.
      *
      * @param handler answers a request. It can take some time, and must not throw an exception
-     * @param clientAddress the {@code HOST:PORT} for clients, which is sent to a client that connects to this port by mistake
+     * @param clientAddress the {@code HOST:PORT} for clients, which is sent to a client that connects to this port by
+     *     mistake
      * @param tls checks the certificates of other nodes
      * @param counts counts the connections that are closed because of a limit
      */
@@ -141,7 +149,10 @@ final class RaftPortListener implements Closeable {
         }
     }
 
-    /** Closes the connection that has been idle longest, preferably one without any request. Fails if all connections wait for a reply. */
+    /**
+     * Closes the connection that has been idle longest, preferably one without any request. Fails if all connections
+     * wait for a reply.
+     */
     private boolean makeRoom() {
         long now = System.nanoTime();
         Optional<Connection> leastUseful = connections.stream()

@@ -33,14 +33,19 @@ import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes what this node sends, confirms, applies and grants to a file, one JSON object a line. {@code docs/proof.md} describes how the traces of a cluster are compared with the specification in {@code spec/}.
+ * Writes what this node sends, confirms, applies and grants to a file, one JSON object a line. {@code docs/proof.md}
+ * describes how the traces of a cluster are compared with the specification in {@code spec/}.
  *
- * <p>The system property {@code holdfast.trace} contains the name of the file. Without it, nothing is written. Each line is written before the node answers, so it survives the end of the process. Thread safe. All nodes in one process share the file, so only a process with one node can be traced.
+ * <p>The system property {@code holdfast.trace} contains the name of the file. Without it, nothing is written. Each
+ * line is written before the node answers, so it survives the end of the process. Thread safe. All nodes in one process
+ * share the file, so only a process with one node can be traced.
  */
 public final class RaftTrace {
     private static final @Nullable RaftTrace TRACE = open(System.getProperty("holdfast.trace"));
 
-    /** The piece of a snapshot on which this thread works. Ratis reports the members that it takes on the same thread. */
+    /**
+     * The piece of a snapshot on which this thread works. Ratis reports the members that it takes on the same thread.
+     */
     private static final ThreadLocal<InstallSnapshotRequestProto> PIECE = new ThreadLocal<>();
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -78,7 +83,10 @@ public final class RaftTrace {
         }
     }
 
-    /** This node is about to send entries as the leader. The trace contains the entry before them, and the last one of each term. */
+    /**
+     * This node is about to send entries as the leader. The trace contains the entry before them, and the last one of
+     * each term.
+     */
     static void sending(AppendEntriesRequestProto request) {
         if (TRACE == null) {
             return;
@@ -98,7 +106,10 @@ public final class RaftTrace {
                         + ",\"log\":[" + log + "]");
     }
 
-    /** This node is about to answer a leader. If it confirms entries, the trace contains the last one, and the last one that is on the disk. */
+    /**
+     * This node is about to answer a leader. If it confirms entries, the trace contains the last one, and the last one
+     * that is on the disk.
+     */
     static AppendEntriesReplyProto answering(
             RaftServer server, AppendEntriesRequestProto request, AppendEntriesReplyProto reply) throws IOException {
         int count = request.getEntriesCount();
@@ -155,7 +166,10 @@ public final class RaftTrace {
         return reply;
     }
 
-    /** This node has applied an entry, and is about to answer the clients. The trace contains the grants and ends of holds. */
+    /**
+     * This node has applied an entry, and is about to answer the clients. The trace contains the grants and ends of
+     * holds.
+     */
     public static void applied(TermIndex entry, long leaseTimeNanos, Applied applied) {
         if (TRACE != null) {
             String holds = applied.events().stream()

@@ -24,17 +24,23 @@ import org.slf4j.LoggerFactory;
 /**
  * Passes a leader's entries and snapshots to Ratis, one request at a time. Thread safe.
  *
- * <p>It keeps the log of a follower correct even if a leader sends requests that Ratis handles wrongly, such as a leader of an older version, or a new leader while the disk stalls:
+ * <p>It keeps the log of a follower correct even if a leader sends requests that Ratis handles wrongly, such as a
+ * leader of an older version, or a new leader while the disk stalls:
  *
  * <ul>
  *   <li>Ratis fails if two threads append entries at the same time.
- *   <li>Ratis 3.3.0 confirms entries at once if it has them in memory ({@code SegmentedRaftLog.appendImpl}), even if they are still being written, or could not be written. They can be from an earlier request, or from the time when this node was the leader. Therefore this class checks that they are on the disk.
- *   <li>If Ratis receives a piece of a snapshot that is not the next one, it refuses it, but also assumes from then on that a snapshot is being received, and never becomes a candidate again ({@code SnapshotInstallationHandler}, {@code FollowerState.outstandingOp}). Therefore this class answers repeated pieces itself and refuses pieces out of order.
+ *   <li>Ratis 3.3.0 confirms entries at once if it has them in memory ({@code SegmentedRaftLog.appendImpl}), even if
+ *       they are still being written, or could not be written. They can be from an earlier request, or from the time
+ *       when this node was the leader. Therefore this class checks that they are on the disk.
+ *   <li>If Ratis receives a piece of a snapshot that is not the next one, it refuses it, but also assumes from then on
+ *       that a snapshot is being received, and never becomes a candidate again ({@code SnapshotInstallationHandler},
+ *       {@code FollowerState.outstandingOp}). Therefore this class answers repeated pieces itself and refuses pieces
+ *       out of order.
  *   <li>Ratis stores entries after it has released the lock under which it checked their term. In between, this node
  *       can vote for a candidate that lacks them. Therefore this class confirms them only if the term is still the
  *       same.
- *   <li>Ratis forgets all lists of members from the first entry of a request on, even if the request is a late copy
- *       and the log keeps them. Therefore this class does not pass such entries on.
+ *   <li>Ratis forgets all lists of members from the first entry of a request on, even if the request is a late copy and
+ *       the log keeps them. Therefore this class does not pass such entries on.
  *   <li>Ratis takes the members from every piece of a snapshot, even if it refuses the piece because of its term.
  *       Therefore this class checks the term itself, and removes members that are older than those of this node.
  * </ul>
@@ -122,7 +128,10 @@ final class ReplicationGate {
                 .build();
     }
 
-    /** When Ratis installs a snapshot, it keeps later entries, but forgets that they are on the disk. It does not write them again. */
+    /**
+     * When Ratis installs a snapshot, it keeps later entries, but forgets that they are on the disk. It does not write
+     * them again.
+     */
     private long storedIndex() throws IOException {
         long index = log.lastIndex();
         return index == installedIndex ? Math.max(index, storedAtInstallation) : index;
