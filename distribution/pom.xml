@@ -216,6 +216,7 @@
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>--enable-native-access=ALL-UNNAMED</argument>
+                <argument>-Dsun.misc.unsafe.memory.access=allow</argument>
                 <argument>-cp</argument>
                 <classpath/>
                 <argument>io.holdfast.distribution.ManualPages</argument>
