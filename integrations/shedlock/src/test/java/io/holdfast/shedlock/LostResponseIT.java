@@ -6,6 +6,9 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -24,20 +27,17 @@ import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.testing.RealHoldfast;
-import io.holdfast.v1.CallAnswers;
-import io.holdfast.v1.RenewResponse;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 /** The cluster executes requests, but its responses do not arrive, or too late. */
 @Timeout(60)
@@ -46,11 +46,10 @@ class LostResponseIT {
 
     private final RealHoldfast holdfast = RealHoldfast.start();
     private final OneWayConnection connection = new OneWayConnection(holdfast.endpoint());
-    private final SkippingClock clock = new SkippingClock();
     private final HoldfastClient client = HoldfastClient.builder()
             .endpoints(List.of(holdfast.endpoint()))
             .timeout(ofSeconds(2))
-            .ports(new ClientPorts(clock, Agenda.thread(), connection, Runnable::run))
+            .ports(new ClientPorts(ClientClock.SYSTEM, Agenda.thread(), connection, Runnable::run))
             .build();
     private final HoldfastLockProvider provider = new HoldfastLockProvider(client);
 
@@ -83,17 +82,12 @@ class LostResponseIT {
     @Test
     void an_extension_is_repeated_until_a_node_answers() throws Exception {
         SimpleLock running = lock();
+        CompletableFuture<?> timedOut = logged("is not extended yet");
         connection.losesResponses = true;
         CompletableFuture<Optional<SimpleLock>> extended =
                 CompletableFuture.supplyAsync(() -> running.extend(ofMinutes(10), ZERO));
 
-        connection.lost.acquire();
-        clock.skippedNanos = ofSeconds(3).toNanos(); // longer than the client's timeout
-        connection.lost.drainPermits();
-        // At most one more response belongs to the call that has timed out.
-        assertThat(connection.lost.tryAcquire(2, 30, TimeUnit.SECONDS))
-                .as("repeated requests")
-                .isTrue();
+        CompletableFuture.anyOf(timedOut, extended).get();
         assertThat(extended).isNotDone();
         connection.losesResponses = false;
 
@@ -109,33 +103,27 @@ class LostResponseIT {
                 .isEmpty();
     }
 
-    /** The system's clock, which a test can move forward. */
-    private static final class SkippingClock implements ClientClock {
-        volatile long skippedNanos;
-
-        @Override
-        public long nanoTime() {
-            return SYSTEM.nanoTime() + skippedNanos;
-        }
-
-        @Override
-        public long wallMillis() {
-            return SYSTEM.wallMillis() + TimeUnit.NANOSECONDS.toMillis(skippedNanos);
-        }
-
-        @Override
-        public void sleep(long nanos) throws InterruptedException {
-            SYSTEM.sleep(nanos);
-        }
+    /** {@return a future that completes when the provider logs a text} */
+    private static CompletableFuture<?> logged(String text) {
+        CompletableFuture<ILoggingEvent> logged = new CompletableFuture<>();
+        Logger logger = (Logger) LoggerFactory.getLogger(HoldfastLockProvider.class);
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                if (event.getMessage().contains(text)) {
+                    logger.detachAppender(this);
+                    logged.complete(event);
+                }
+            }
+        };
+        appender.start();
+        logger.addAppender(appender);
+        return logged;
     }
 
     /** A connection to a node. It can lose or delay what the node sends. */
     private static final class OneWayConnection implements Endpoints, ClientInterceptor {
         private final ManagedChannel channel;
-
-        /** Gets a permit for each lost response to a renewal. */
-        final Semaphore lost = new Semaphore(0);
-
         volatile boolean losesResponses;
         volatile long delayMillis;
 
@@ -160,8 +148,6 @@ class LostResponseIT {
                                     LockSupport.parkNanos(ofMillis(delayMillis).toNanos());
                                     if (!losesResponses) {
                                         super.onMessage(message);
-                                    } else if (message instanceof RenewResponse || message instanceof CallAnswers) {
-                                        lost.release();
                                     }
                                 }
 

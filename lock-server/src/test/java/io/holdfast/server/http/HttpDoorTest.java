@@ -48,12 +48,12 @@ class HttpDoorTest {
     private static final String CLOSE = "Connection: close\r\n";
     private static final int MAX_CONNECTIONS = 80;
     private static final int MAX_BODY = 64 << 10;
-    private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(700);
     private static final String RELEASE = "{\"owner\": {\"id\": \"A\"}, \"name\": \"a\"}";
 
     @TempDir
     Path folder;
 
+    private Duration requestTimeout = Duration.ofMinutes(5);
     private TestDoor grpc;
     private HttpDoor door;
 
@@ -67,10 +67,17 @@ class HttpDoorTest {
         Health health =
                 new Health("n1", false, Optional.empty(), List.of(new Trouble(Trouble.Kind.NO_LEADER, "no leader")));
         door = HttpDoor.start(
-                new HttpDoor.Options(new HostPort("127.0.0.1", 0), MAX_CONNECTIONS, MAX_BODY, REQUEST_TIMEOUT),
+                new HttpDoor.Options(new HostPort("127.0.0.1", 0), MAX_CONNECTIONS, MAX_BODY, requestTimeout),
                 grpc.door.localServices(),
                 new StatusPages(new NodeMetrics(), () -> health),
                 security);
+    }
+
+    /** Only the tests of the request timeout have a short one, so that the others do not depend on speed. */
+    private void reopenWithTimeout(Duration timeout) throws IOException {
+        close();
+        requestTimeout = timeout;
+        open();
     }
 
     @AfterEach
@@ -143,6 +150,7 @@ class HttpDoorTest {
     }
 
     @Test
+    @Tag("slow")
     void large_requests_of_clients_that_have_gone_do_not_count_for_the_limit() throws IOException {
         // Together they are several times the limit for unanswered requests. Each takes long to parse.
         String json = "{\"name\": [" + "1,".repeat(MAX_BODY / 2 - 20) + "1]}";
@@ -208,6 +216,7 @@ class HttpDoorTest {
 
     @Test
     void a_slow_sender_is_refused_and_an_idle_client_stays_connected() throws Exception {
+        reopenWithTimeout(Duration.ofMillis(700));
         try (Socket idle = connect()) {
             assertThat(send("GET /readyz HTTP/1.1\r\nHost: local")).startsWith("HTTP/1.1 408 ");
             assertThat(send("POST /v1/snapshot HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\n\r\n{"))
@@ -219,7 +228,9 @@ class HttpDoorTest {
     }
 
     @Test
+    @Tag("slow")
     void requests_that_are_not_complete_have_a_limit_together() throws IOException {
+        reopenWithTimeout(Duration.ofSeconds(5));
         List<Socket> senders = new ArrayList<>();
         String head = "POST /v1/snapshot HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + MAX_BODY + "\r\n\r\n";
         byte[] part = (head + " ".repeat(MAX_BODY - 1)).getBytes(UTF_8);

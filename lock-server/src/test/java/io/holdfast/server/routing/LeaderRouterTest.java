@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Doors of several nodes, and how a request finds the leader through any of them. */
@@ -173,11 +174,12 @@ class LeaderRouterTest {
     }
 
     @Test
+    @Tag("slow")
     void without_a_leader_a_request_is_refused_before_its_deadline() {
         follower.cluster.hasNoLeader();
 
         StatusRuntimeException failure = failure(() -> follower.locks()
-                .withDeadlineAfter(4, TimeUnit.SECONDS)
+                .withDeadlineAfter(15, TimeUnit.SECONDS) // the node leaves a tenth for its answer
                 .acquire(Requests.acquire("a", "A").build()));
 
         assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);

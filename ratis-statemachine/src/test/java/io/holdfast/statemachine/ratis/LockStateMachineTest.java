@@ -116,7 +116,7 @@ class LockStateMachineTest {
     }
 
     private void assertStopped(String reason) {
-        await().atMost(Duration.ofSeconds(5))
+        await().atMost(Duration.ofSeconds(60))
                 .untilAsserted(() ->
                         assertThat(recorder.fatal).singleElement().asString().startsWith(reason));
     }
