@@ -99,11 +99,16 @@ class FirstVersionTest {
             case Outcome.Held it -> it.holder().ifPresent(hold -> add(digest, hold));
             case Outcome.OwnerBusy it -> it.holder().ifPresent(hold -> add(digest, hold));
             case Outcome.SessionsRenewed it -> digest.add(it.gone().size());
-            case Outcome.LimitReached it -> digest.add(it.what()).add(it.limit());
+            case Outcome.LimitReached it -> digest.add(firstWording(it.what())).add(it.limit());
             default -> {
                 // The type contains everything.
             }
         }
+    }
+
+    /** The first version had other words for one limit. They are only in the answer, not in the state. */
+    private static String firstWording(String limit) {
+        return limit.equals("unacknowledged responses per session") ? "unseen answers of one session" : limit;
     }
 
     private static void add(Digest digest, HoldView hold) {

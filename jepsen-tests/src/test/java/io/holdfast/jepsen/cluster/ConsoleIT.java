@@ -67,7 +67,8 @@ final class ConsoleIT {
     private static final int LOCKS_PER_REQUEST = 128;
 
     /** Number of locks in the long list. */
-    private static final int MANY = Integer.getInteger("holdfast.console.locks", 20_000);
+    private static final int MANY =
+            Integer.getInteger("holdfast.console.locks", Boolean.getBoolean("holdfast.nightly") ? 20_000 : 4_000);
 
     /** Scrolls the list until it shows a text, and returns the time of each frame in ms. */
     private static final String SCROLL_TO = """

@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.deploy;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,6 +9,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.holdfast.jepsen.deploy.Programs.Result;
 import io.holdfast.jepsen.network.FreePorts;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
@@ -153,6 +155,13 @@ class HelmChartIT {
                         .until(() ->
                                 ((HttpURLConnection) page.openConnection(Proxy.NO_PROXY)).getResponseCode() == 200);
             }
+        }
+        URL metrics = URI.create("http://" + address(0) + ":" + port(node, "metrics") + "/metrics")
+                .toURL();
+        try (InputStream page = metrics.openConnection(Proxy.NO_PROXY).getInputStream()) {
+            assertThat(page)
+                    .asString(UTF_8)
+                    .containsPattern("\nholdfast_certificate_expiry_timestamp_seconds \\d\\.\\d+E9\n");
         }
         Map<String, String> inPod = environment(node);
         await().atMost(MAX_WAIT)

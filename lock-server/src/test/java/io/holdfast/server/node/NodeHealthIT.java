@@ -63,6 +63,8 @@ class NodeHealthIT {
                 METRIC.matcher(Files.readString(file)).results().forEach(it -> used.add(it.group()));
             }
         }
+        // Only a node with TLS has this one. HelmChartIT checks it.
+        assertThat(used.remove("holdfast_certificate_expiry_timestamp_seconds")).isTrue();
         String port = TestNode.freeAddress();
         Path file = TestNode.file(root, "n1", root.resolve("data"));
         Files.writeString(file, "bind:\n  metrics: " + port + "\n", StandardOpenOption.APPEND);
