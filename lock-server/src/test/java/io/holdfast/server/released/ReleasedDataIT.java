@@ -3,6 +3,7 @@ package io.holdfast.server.released;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.config.ConfigFile;
@@ -17,107 +18,120 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Starts today's node from the data folders and backups that released versions have written, in each log format. */
-@ParameterizedClass(name = "{0}, format {1}")
-@CsvSource({"cea73ef, 1", "cea73ef, 2", "569ade5, 3", "569ade5, 4"})
 class ReleasedDataIT {
-    private final int level;
-    private final Path files;
-    private final NodeProbe probe;
-
     @TempDir
     Path folder;
 
-    ReleasedDataIT(String release, int level) {
-        this.level = level;
-        this.files = Path.of("src", "test", "resources", "released", release + "-format-" + level);
-        this.probe = new NodeProbe(level);
+    // Not a parameterized class, because Surefire does not count the tests of such a class.
+    static Stream<Arguments> releases() {
+        return Stream.of(
+                arguments("cea73ef", 1), arguments("cea73ef", 2), arguments("569ade5", 3), arguments("569ade5", 4));
     }
 
-    @AfterEach
-    void close() {
-        probe.close();
+    @ParameterizedTest
+    @MethodSource("releases")
+    void the_data_folder_of_a_killed_node_opens_completely(String release, int level) throws Exception {
+        try (StoredData data = new StoredData(release, level)) {
+            unzip(data.files.resolve("data.zip"), folder.resolve("data"));
+
+            data.assertOpensCompletely(data.config());
+        }
     }
 
-    @Test
-    void the_data_folder_of_a_killed_node_opens_completely() throws Exception {
-        unzip(files.resolve("data.zip"), folder.resolve("data"));
+    @ParameterizedTest
+    @MethodSource("releases")
+    void a_backup_is_restored_completely(String release, int level) throws Exception {
+        try (StoredData data = new StoredData(release, level)) {
+            ServerConfig config = data.config();
+            var unused = BackupRestorer.run(data.files.resolve("backup.zip"), config, OptionalLong.empty());
 
-        assertOpensCompletely(config());
+            data.assertOpensCompletely(config);
+        }
     }
 
-    @Test
-    void a_backup_is_restored_completely() throws Exception {
-        ServerConfig config = config();
-        var unused = BackupRestorer.run(files.resolve("backup.zip"), config, OptionalLong.empty());
+    /** The files of one release and format, and the checks of a node that has opened them. */
+    private final class StoredData implements AutoCloseable {
+        private final int level;
+        private final Path files;
+        private final NodeProbe probe;
 
-        assertOpensCompletely(config);
-    }
+        StoredData(String release, int level) {
+            this.level = level;
+            this.files = Path.of("src", "test", "resources", "released", release + "-format-" + level);
+            this.probe = new NodeProbe(level);
+        }
 
-    private ServerConfig config() throws Exception {
-        return ConfigFile.load(Files.writeString(folder.resolve("n1.yaml"), probe.configuration()));
-    }
+        @Override
+        public void close() {
+            probe.close();
+        }
 
-    private void assertOpensCompletely(ServerConfig config) throws Exception {
-        List<String> written = Files.readAllLines(files.resolve("content.txt"));
-        try (Node node = Node.start(config, reason -> {})) {
-            if (level >= 4) {
-                assertPermissionsApply();
+        private ServerConfig config() throws Exception {
+            return ConfigFile.load(Files.writeString(folder.resolve("n1.yaml"), probe.configuration()));
+        }
+
+        private void assertOpensCompletely(ServerConfig config) throws Exception {
+            List<String> written = Files.readAllLines(files.resolve("content.txt"));
+            try (Node node = Node.start(config, reason -> {})) {
+                if (level >= 4) {
+                    assertPermissionsApply();
+                }
+                assertThat(missing(written)).isEmpty();
+                await("the newest feature level")
+                        .atMost(NodeProbe.TIMEOUT)
+                        .until(() -> probe.call(ClusterServiceGrpc.getGetNodeStatusMethod(), "")
+                                        .getFeatureLevel()
+                                == FeatureLevel.NEWEST);
+                probe.call(ClusterServiceGrpc.getTakeSnapshotMethod(), "");
             }
-            assertThat(missing(written)).isEmpty();
-            await("the newest feature level")
-                    .atMost(NodeProbe.TIMEOUT)
-                    .until(() -> probe.call(ClusterServiceGrpc.getGetNodeStatusMethod(), "")
-                                    .getFeatureLevel()
-                            == FeatureLevel.NEWEST);
-            probe.call(ClusterServiceGrpc.getTakeSnapshotMethod(), "");
+            try (Node node = Node.start(config, reason -> {})) {
+                assertThat(missing(written))
+                        .as("after a restart from today's snapshot")
+                        .isEmpty();
+                assertWaitersGetNewTokens(written);
+            }
         }
-        try (Node node = Node.start(config, reason -> {})) {
-            assertThat(missing(written))
-                    .as("after a restart from today's snapshot")
-                    .isEmpty();
-            assertWaitersGetNewTokens(written);
+
+        /** Today's node may report further fields. The lines with the sizes of lists exclude further records. */
+        private List<String> missing(List<String> written) throws IOException {
+            List<String> content = probe.content();
+            return written.stream().filter(line -> !content.contains(line)).toList();
         }
-    }
 
-    /** Today's node may report further fields. The lines with the sizes of lists exclude further records. */
-    private List<String> missing(List<String> written) throws IOException {
-        List<String> content = probe.content();
-        return written.stream().filter(line -> !content.contains(line)).toList();
-    }
+        private void assertPermissionsApply() throws IOException {
+            assertThatThrownBy(() -> probe.call(LockServiceGrpc.getListLocksMethod(), ""))
+                    .hasMessageContaining("UNAUTHENTICATED");
+            assertThat(probe.redis(NodeProbe.SHOP_TOKEN, "SET other x")).startsWith("-NOPERM");
+            probe.authenticate(NodeProbe.ADMIN_TOKEN);
+        }
 
-    private void assertPermissionsApply() throws IOException {
-        assertThatThrownBy(() -> probe.call(LockServiceGrpc.getListLocksMethod(), ""))
-                .hasMessageContaining("UNAUTHENTICATED");
-        assertThat(probe.redis(NodeProbe.SHOP_TOKEN, "SET other x")).startsWith("-NOPERM");
-        probe.authenticate(NodeProbe.ADMIN_TOKEN);
-    }
-
-    private void assertWaitersGetNewTokens(List<String> written) throws IOException {
-        long greatest = written.stream()
-                .filter(line -> line.contains(".token = ") || line.startsWith("HOLDFAST.TOKEN"))
-                .mapToLong(line -> Long.parseLong(line.replaceFirst(".*\\D", "")))
-                .max()
-                .orElseThrow();
-        for (String part : NodeProbe.PARTS) {
-            probe.call(
-                    LockServiceGrpc.getReleaseMethod(),
-                    "name: '%s/plain' owner {id: 'holder'} tag {id: '%-16s'}",
-                    part,
-                    part);
-            Hold next = probe.call(LockServiceGrpc.getGetLockMethod(), "name: '%s/plain'", part)
-                    .getLock()
-                    .getHolders(0);
-            assertThat(next.getOwner().getId()).isEqualTo("waiter");
-            assertThat(next.getToken()).isGreaterThan(greatest);
+        private void assertWaitersGetNewTokens(List<String> written) throws IOException {
+            long greatest = written.stream()
+                    .filter(line -> line.contains(".token = ") || line.startsWith("HOLDFAST.TOKEN"))
+                    .mapToLong(line -> Long.parseLong(line.replaceFirst(".*\\D", "")))
+                    .max()
+                    .orElseThrow();
+            for (String part : NodeProbe.PARTS) {
+                probe.call(
+                        LockServiceGrpc.getReleaseMethod(),
+                        "name: '%s/plain' owner {id: 'holder'} tag {id: '%-16s'}",
+                        part,
+                        part);
+                Hold next = probe.call(LockServiceGrpc.getGetLockMethod(), "name: '%s/plain'", part)
+                        .getLock()
+                        .getHolders(0);
+                assertThat(next.getOwner().getId()).isEqualTo("waiter");
+                assertThat(next.getToken()).isGreaterThan(greatest);
+            }
         }
     }
 
