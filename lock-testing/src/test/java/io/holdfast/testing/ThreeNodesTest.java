@@ -53,6 +53,13 @@ class ThreeNodesTest {
                 HoldfastClient rival = client()) {
             Grant first = ((Acquisition.Granted) holder.acquire(REQUEST)).grant();
 
+            // A node that starts late joins as a new member. Until then, two nodes have no majority without the leader.
+            await().atMost(TIMEOUT).untilAsserted(() -> {
+                assertThat(holder.clusterStatus().nodes())
+                        .hasSize(3)
+                        .allMatch(node -> node.health().isServing());
+                assertThat(holder.admin().members().members()).hasSize(3);
+            });
             String leader = await().atMost(TIMEOUT)
                     .until(() -> holder.clusterStatus().leader(), Optional::isPresent)
                     .orElseThrow();
