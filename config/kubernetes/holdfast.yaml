@@ -246,7 +246,7 @@ spec:
             - { name: redis, containerPort: 7421 }
             - { name: raft, containerPort: 7411 }
             - { name: metrics, containerPort: 7441 }
-          # A node waits for its own name, and loads its snapshot, before it opens its ports.
+          # A node loads its snapshot before it opens its ports.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 2

@@ -48,7 +48,7 @@ spec:
             {{- range splitList " " (print (include "holdfast.clientPorts" .) " raft metrics") }}
             - { name: {{ . }}, containerPort: {{ index $.Values.ports . }} }
             {{- end }}
-          # A node waits for its own name, and loads its snapshot, before it opens its ports.
+          # A node loads its snapshot before it opens its ports.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 2
