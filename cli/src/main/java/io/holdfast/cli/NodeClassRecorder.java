@@ -9,9 +9,8 @@ import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.node.ForegroundNode;
+import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,14 +34,8 @@ final class NodeClassRecorder {
     }
 
     private static int runNode(Path folder) throws IOException, InterruptedException {
-        MemberConfig member;
-        try (ServerSocket client = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ServerSocket raft = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            member = new MemberConfig(
-                    "n1",
-                    new HostPort("127.0.0.1", client.getLocalPort()),
-                    new HostPort("127.0.0.1", raft.getLocalPort()));
-        }
+        MemberConfig member = new MemberConfig(
+                "n1", new HostPort("127.0.0.1", Ports.free()), new HostPort("127.0.0.1", Ports.free()));
         Path config = Files.writeString(
                 folder.resolve("config.yaml"), ConfigText.of("class-recorder", "n1", Path.of("data"), List.of(member)));
         int helpCode = Main.run("server", "--help");

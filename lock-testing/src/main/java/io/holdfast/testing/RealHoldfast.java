@@ -8,17 +8,13 @@ import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.node.Node;
 import io.holdfast.server.node.StartException;
+import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +24,6 @@ import org.slf4j.LoggerFactory;
  * need sockets, disk and real time. Thread safe.
  */
 public final class RealHoldfast implements AutoCloseable {
-    private static final Set<Integer> GIVEN_PORTS = ConcurrentHashMap.newKeySet();
 
     private static final Logger LOG = LoggerFactory.getLogger(RealHoldfast.class);
 
@@ -78,17 +73,7 @@ public final class RealHoldfast implements AutoCloseable {
     }
 
     static HostPort freePort() {
-        while (true) {
-            // Below the range for outgoing connections, which could take the port before the node does.
-            int port = ThreadLocalRandom.current().nextInt(12_000, 32_000);
-            if (GIVEN_PORTS.add(port)) {
-                try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                    return new HostPort("127.0.0.1", socket.getLocalPort());
-                } catch (IOException e) {
-                    // The port is in use: the loop tries another one.
-                }
-            }
-        }
+        return new HostPort("127.0.0.1", Ports.free());
     }
 
     /**

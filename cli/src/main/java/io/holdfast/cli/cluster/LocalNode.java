@@ -8,13 +8,13 @@ import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.Doors;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
+import io.holdfast.statemachine.port.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,13 +126,7 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
     }
 
     private static boolean isFree(int port) {
-        try (ServerSocket socket = new ServerSocket()) {
-            socket.setReuseAddress(true); // connections of a node that ran here may still be closing
-            socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-            return true;
-        } catch (IOException e) {
-            return false;
-        }
+        return Ports.tryToBind("127.0.0.1", port).isEmpty();
     }
 
     /** {@return whether the node accepts connections of clients} */

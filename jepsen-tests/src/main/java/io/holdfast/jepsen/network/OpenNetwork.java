@@ -1,16 +1,12 @@
 package io.holdfast.jepsen.network;
 
+import io.holdfast.statemachine.port.Ports;
+
 /** The loopback interface without any disturbance. */
 public final class OpenNetwork implements Network {
     @Override
     public Site site(String node) {
-        var ports = FreePorts.free(2);
-        return Site.plain(NodeAddress.of(
-                node,
-                "127.0.0.1",
-                ports.get(0),
-                ports.get(1),
-                door -> FreePorts.free(1).getFirst()));
+        return Site.plain(NodeAddress.of(node, "127.0.0.1", Ports.free(), Ports.free(), door -> Ports.free()));
     }
 
     @Override

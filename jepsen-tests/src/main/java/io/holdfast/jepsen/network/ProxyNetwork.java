@@ -1,9 +1,8 @@
 package io.holdfast.jepsen.network;
 
-import io.holdfast.server.config.Doors;
+import io.holdfast.statemachine.port.Ports;
 import java.net.Socket;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,9 +33,8 @@ public final class ProxyNetwork implements Network {
 
     @Override
     public Site site(String node) {
-        Iterator<Integer> ports = FreePorts.free(2 * (2 + Doors.ALL.size())).iterator();
-        NodeAddress listens = NodeAddress.of(node, "127.0.0.1", ports.next(), ports.next(), door -> ports.next());
-        NodeAddress reached = NodeAddress.of(node, "127.0.0.1", ports.next(), ports.next(), door -> ports.next());
+        NodeAddress listens = NodeAddress.of(node, "127.0.0.1", Ports.free(), Ports.free(), door -> Ports.free());
+        NodeAddress reached = NodeAddress.of(node, "127.0.0.1", Ports.free(), Ports.free(), door -> Ports.free());
         List<Proxy> all = new ArrayList<>();
         all.add(proxy(node, reached.clientPort(), listens.clientPort(), Connection::new));
         all.add(proxy(node, reached.raftPort(), listens.raftPort(), new RaftProtocol()));

@@ -1,7 +1,7 @@
 package io.holdfast.jepsen.process;
 
-import io.holdfast.jepsen.network.FreePorts;
 import io.holdfast.jepsen.network.NetworkHost;
+import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -17,7 +17,7 @@ public final class RedisServer extends ManagedProcess {
     private static final List<Path> PROGRAMS =
             List.of(Path.of("/usr/bin/redis-server"), Path.of("/usr/local/bin/redis-server"));
 
-    private final int port = FreePorts.free(1).getFirst();
+    private final int port = Ports.free();
 
     /**
      * Starts the server and waits until it accepts connections.

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.holdfast.jepsen.deploy.Programs.Result;
-import io.holdfast.jepsen.network.FreePorts;
+import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -111,7 +111,7 @@ class HelmChartIT {
 
     @Test
     void nodes_from_its_output_are_ready_refuse_strangers_and_give_a_backup() throws Exception {
-        List<Integer> ports = FreePorts.free(5);
+        List<Integer> ports = Stream.generate(Ports::free).limit(5).toList();
         List<JsonNode> objects = objects(
                 template("redis.enabled=true,tls.certManager.enabled=true,backup.enabled=true,backup.claimName=b,"
                                 + "ports.client=%d,ports.raft=%d,ports.redis=%d,ports.http=%d,ports.metrics=%d"

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.holdfast.jepsen.network.FreePorts;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.Site;
 import java.io.BufferedReader;
@@ -76,12 +75,6 @@ class NodeProcessIT {
             await().until(() -> node.logTail(1).equals("up"));
             assertThatThrownBy(() -> node.terminate(Duration.ofMillis(200))).hasMessageContaining("still running");
         }
-    }
-
-    @Test
-    void free_ports_differ_and_lie_below_those_of_outgoing_connections() {
-        List<Integer> ports = FreePorts.free(50);
-        assertThat(ports).doesNotHaveDuplicates().allMatch(port -> port < 32_768);
     }
 
     @Test

@@ -4,9 +4,8 @@ import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -41,13 +40,7 @@ public final class PortChecks {
     }
 
     private static Optional<IOException> tryToListen(HostPort address) {
-        try (ServerSocket socket = new ServerSocket()) {
-            socket.setReuseAddress(true); // connections of an earlier node may still be closing
-            socket.bind(new InetSocketAddress(address.host(), address.port()));
-            return Optional.empty();
-        } catch (IOException e) {
-            return Optional.of(e);
-        }
+        return Ports.tryToBind(address.host(), address.port());
     }
 
     private static String explain(String key, HostPort address, IOException failure) {

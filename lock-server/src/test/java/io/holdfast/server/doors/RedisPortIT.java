@@ -32,8 +32,10 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** The limits and permissions of the Redis port of a running node. */
+@Isolated // a node that stalls beside other tests closes connections, which would look like a limit
 class RedisPortIT {
     @TempDir
     Path folder;

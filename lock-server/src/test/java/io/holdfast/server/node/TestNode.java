@@ -6,20 +6,15 @@ import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 
 /** Configurations of nodes of clusters of one, on free ports. */
 public final class TestNode {
-    private static final Set<Integer> GIVEN_PORTS = ConcurrentHashMap.newKeySet();
 
     private TestNode() {}
 
@@ -47,16 +42,6 @@ public final class TestNode {
     }
 
     static HostPort free() {
-        while (true) {
-            // Below the range for outgoing connections, which could take the port before the node does.
-            int port = ThreadLocalRandom.current().nextInt(12_000, 32_000);
-            if (GIVEN_PORTS.add(port)) {
-                try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                    return new HostPort("127.0.0.1", socket.getLocalPort());
-                } catch (IOException e) {
-                    // The port is in use: the loop tries another one.
-                }
-            }
-        }
+        return new HostPort("127.0.0.1", Ports.free());
     }
 }

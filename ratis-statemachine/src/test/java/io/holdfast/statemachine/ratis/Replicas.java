@@ -11,13 +11,12 @@ import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.statemachine.codec.Entry;
 import io.holdfast.statemachine.codec.EntryCodec;
 import io.holdfast.statemachine.disk.DiskState;
+import io.holdfast.statemachine.port.Ports;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.SnapshotPolicy;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,8 +30,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -41,8 +38,6 @@ import org.awaitility.core.ConditionTimeoutException;
 /** A cluster of real nodes in this JVM, each with a free port and its own data folder. */
 public final class Replicas implements AutoCloseable {
     public static final Duration PATIENCE = Duration.ofSeconds(30);
-
-    private static final Set<Integer> GIVEN_PORTS = ConcurrentHashMap.newKeySet();
 
     private final Path folder;
     private final List<RaftNodeConfig.Member> members;
@@ -99,23 +94,9 @@ public final class Replicas implements AutoCloseable {
 
     public static List<RaftNodeConfig.Member> members(int size) {
         return IntStream.rangeClosed(1, size)
-                .mapToObj(
-                        i -> new RaftNodeConfig.Member("n" + i, "127.0.0.1:" + freePort(), "client-of-n" + i + ":7400"))
+                .mapToObj(i ->
+                        new RaftNodeConfig.Member("n" + i, "127.0.0.1:" + Ports.free(), "client-of-n" + i + ":7400"))
                 .toList();
-    }
-
-    /** Below the range for outgoing connections, so that the port of a node stays free while the node is stopped. */
-    private static int freePort() {
-        while (true) {
-            int port = ThreadLocalRandom.current().nextInt(12_000, 32_000);
-            if (GIVEN_PORTS.add(port)) {
-                try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                    return socket.getLocalPort();
-                } catch (IOException e) {
-                    // The port is in use: the loop tries another one.
-                }
-            }
-        }
     }
 
     public void startAll() throws IOException {

@@ -1,13 +1,12 @@
 package io.holdfast.statemachine.ratis.folder;
 
 import io.holdfast.statemachine.disk.DamagedDataException;
+import io.holdfast.statemachine.port.Ports;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.net.BindException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,11 +69,9 @@ public final class StartChecks {
     }
 
     private static void checkPort(RaftNodeConfig config) throws BindException {
-        try (ServerSocket probe = new ServerSocket()) {
-            probe.setReuseAddress(true);
-            probe.bind(new InetSocketAddress(config.bindHost(), config.bindPort()));
-        } catch (IOException e) {
-            throw cannotListen(config, e);
+        Optional<IOException> failure = Ports.tryToBind(config.bindHost(), config.bindPort());
+        if (failure.isPresent()) {
+            throw cannotListen(config, failure.get());
         }
     }
 
