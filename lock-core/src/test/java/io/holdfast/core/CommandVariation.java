@@ -87,7 +87,8 @@ final class CommandVariation {
                         it.ttlNanos(),
                         it.label(),
                         it.metadata(),
-                        it.namespace());
+                        it.namespace(),
+                        "");
             case 1 ->
                 new Command.OpenSession(
                         it.session(),
@@ -95,7 +96,8 @@ final class CommandVariation {
                         it.ttlNanos() + MILLI,
                         it.label(),
                         it.metadata(),
-                        it.namespace());
+                        it.namespace(),
+                        "");
             default ->
                 new Command.OpenSession(
                         it.session(),
@@ -103,7 +105,8 @@ final class CommandVariation {
                         it.ttlNanos(),
                         it.label() + "'",
                         it.metadata() + "'",
-                        it.namespace() + "'");
+                        it.namespace() + "'",
+                        "");
         };
     }
 
@@ -171,7 +174,7 @@ final class CommandVariation {
         RequestIdentity request = which == 2 ? other(it.request()) : it.request();
         long ttl = which == 3 ? it.ttlNanos() + MILLI : it.ttlNanos();
         return new Command.AcquireAll(
-                it.owner(), requestedLocks, request, ttl, it.waitNanos(), it.label(), it.allowDeadlock());
+                it.owner(), requestedLocks, request, ttl, it.waitNanos(), it.label(), it.allowDeadlock(), "");
     }
 
     private static Command acquire(Command.Acquire it, int which) {
@@ -199,12 +202,20 @@ final class CommandVariation {
             long ttlNanos,
             long waitNanos) {
         return new Command.Acquire(
-                owner, name, request, ttlNanos, waitNanos, it.label(), it.terms(), it.allowDeadlock());
+                owner, name, request, ttlNanos, waitNanos, it.label(), it.terms(), it.allowDeadlock(), "");
     }
 
     private static Command like(Command.Acquire it, String label, HoldTerms terms) {
         return new Command.Acquire(
-                it.owner(), it.name(), it.request(), it.ttlNanos(), it.waitNanos(), label, terms, it.allowDeadlock());
+                it.owner(),
+                it.name(),
+                it.request(),
+                it.ttlNanos(),
+                it.waitNanos(),
+                label,
+                terms,
+                it.allowDeadlock(),
+                "");
     }
 
     private static HoldMode other(HoldMode mode) {

@@ -152,7 +152,8 @@ class DeadlockHistoriesTest {
             LeaseOwner owner, List<RequestedLock> requestedLocks, RequestIdentity request, boolean allowDeadlock) {
         long ttl = Bounds.MAX_TTL_NANOS;
         return requestedLocks.size() > 1
-                ? new Command.AcquireAll(owner, requestedLocks, request, ttl, Bounds.WAIT_FOREVER, "", allowDeadlock)
+                ? new Command.AcquireAll(
+                        owner, requestedLocks, request, ttl, Bounds.WAIT_FOREVER, "", allowDeadlock, "")
                 : new Command.Acquire(
                         owner,
                         requestedLocks.get(0).name(),
@@ -161,7 +162,8 @@ class DeadlockHistoriesTest {
                         Bounds.WAIT_FOREVER,
                         "",
                         requestedLocks.get(0).terms(),
-                        allowDeadlock);
+                        allowDeadlock,
+                        "");
     }
 
     private static List<RequestedLock> set(Random random) {

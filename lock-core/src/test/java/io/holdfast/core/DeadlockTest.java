@@ -106,7 +106,14 @@ class DeadlockTest {
             RequestedLock free = new RequestedLock(new LockName("free" + i), HoldTerms.PLAIN);
             outcome = asSet
                     ? fresh.run(new Command.AcquireAll(
-                            client.owner, List.of(requestedLock, free), client.request(), 0, Bounds.WAIT_FOREVER, ""))
+                            client.owner,
+                            List.of(requestedLock, free),
+                            client.request(),
+                            0,
+                            Bounds.WAIT_FOREVER,
+                            "",
+                            false,
+                            ""))
                     : client.asks(requestedLock.name().value(), TestStore.FOREVER, wanted).answer;
             if (i < count - 1) {
                 assertThat(outcome).isInstanceOf(Outcome.Queued.class);
@@ -215,6 +222,8 @@ class DeadlockTest {
                 two.request(),
                 0,
                 Bounds.WAIT_FOREVER,
+                "",
+                false,
                 "");
         assertThat(store.run(all)).isInstanceOf(Outcome.Deadlock.class);
         assertThat(store.lock("z")).isEmpty();
@@ -317,6 +326,14 @@ class DeadlockTest {
 
     private static Command allowing(TestStore.Client client, String name) {
         return new Command.Acquire(
-                client.owner, new LockName(name), client.request(), 0, Bounds.WAIT_FOREVER, "", HoldTerms.PLAIN, true);
+                client.owner,
+                new LockName(name),
+                client.request(),
+                0,
+                Bounds.WAIT_FOREVER,
+                "",
+                HoldTerms.PLAIN,
+                true,
+                "");
     }
 }

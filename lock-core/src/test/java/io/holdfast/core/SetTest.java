@@ -12,11 +12,13 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestedLock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -216,6 +218,8 @@ class SetTest {
                 store.request(),
                 TTL.toNanos(),
                 0,
+                "",
+                false,
                 "");
         assertThat(((Outcome.GrantedAll) store.run(set)).holds())
                 .extracting(hold -> hold.terms().mode())
@@ -234,6 +238,8 @@ class SetTest {
                 store.request(),
                 LONG.toNanos(),
                 LONG.toNanos(),
+                "",
+                false,
                 "");
         store.run(set);
         var reader = store.waitsToShare("a", "R", LONG);
@@ -249,15 +255,15 @@ class SetTest {
         var requestedLock = List.of(
                 new RequestedLock(new LockName("a"), HoldTerms.PLAIN),
                 new RequestedLock(new LockName("b"), HoldTerms.PLAIN));
-        var first = new Command.AcquireAll(client.owner, requestedLock, client.request(), 0, 0, "");
-        var again = new Command.AcquireAll(client.owner, requestedLock, client.request(), 0, 0, "");
+        var first = new Command.AcquireAll(client.owner, requestedLock, client.request(), 0, 0, "", false, "");
+        var again = new Command.AcquireAll(client.owner, requestedLock, client.request(), 0, 0, "", false, "");
         FencingToken token = ((Outcome.GrantedAll) store.run(first)).token();
         store.save();
         assertThat(((Outcome.GrantedAll) store.run(again)).token()).isEqualTo(token);
         var more = List.of(
                 new RequestedLock(new LockName("b"), HoldTerms.PLAIN),
                 new RequestedLock(new LockName("c"), HoldTerms.PLAIN));
-        assertThat(store.run(new Command.AcquireAll(client.owner, more, client.request(), 0, 0, "")))
+        assertThat(store.run(new Command.AcquireAll(client.owner, more, client.request(), 0, 0, "", false, "")))
                 .isEqualTo(new Outcome.PartOfSet(new LockName("b")));
         TestStore other = store.restored();
         other.run(new Command.Release(client.owner, new LockName("a"), client.request(), Optional.empty()));
@@ -280,14 +286,22 @@ class SetTest {
 
     @Test
     void each_lock_of_a_set_counts_in_the_limit() {
-        TestStore small = TestStore.raised(new Limits(99, 2, 3, 99, 99, 60_000_000_000L, 99, 1_000, 1 << 20));
+        TestStore small = TestStore.raised(new Limits(
+                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 2, Limit.LOCKS_PER_SESSION, 3),
+                99,
+                99,
+                60_000_000_000L,
+                99,
+                1_000,
+                1 << 20));
         var client = small.session(TTL);
         client.tries("x");
         client.tries("y");
         var requestedLock = List.of(
                 new RequestedLock(new LockName("a"), HoldTerms.PLAIN),
                 new RequestedLock(new LockName("b"), HoldTerms.PLAIN));
-        assertThat(small.run(new Command.AcquireAll(client.owner, requestedLock, client.request(), 0, 0, "")))
+        assertThat(small.run(
+                        new Command.AcquireAll(client.owner, requestedLock, client.request(), 0, 0, "", false, "")))
                 .isEqualTo(new Outcome.LimitReached("locks of one session", 3));
         small.tries("b", "A", LONG);
         small.waits("b", "B", LONG);

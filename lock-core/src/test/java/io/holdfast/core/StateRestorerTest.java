@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -43,7 +44,8 @@ class StateRestorerTest {
             1,
             new StoreImage.Memory(9, -1),
             new StoreImage.Memory(9, -1),
-            StoreImage.Events.NONE);
+            StoreImage.Events.NONE,
+            Map.of());
     private static final SessionId S = new SessionId(1, 1);
     private static final RequestIdentity ID = new RequestIdentity.Identified(new RequestId(0, 1), 0);
 
@@ -236,10 +238,12 @@ class StateRestorerTest {
         StoreImage.Memory good = new StoreImage.Memory(9, 100);
         StoreImage.Memory bad = new StoreImage.Memory(9, 101);
         LockTable.restore(
-                Limits.DEFAULT, new StoreImage(20, 100, 1, 1, 1, good, good, StoreImage.Events.NONE), List.of());
+                Limits.DEFAULT,
+                new StoreImage(20, 100, 1, 1, 1, good, good, StoreImage.Events.NONE, Map.of()),
+                List.of());
         for (StoreImage store : List.of(
-                new StoreImage(20, 100, 1, 1, 1, bad, good, StoreImage.Events.NONE),
-                new StoreImage(20, 100, 1, 1, 1, good, bad, StoreImage.Events.NONE))) {
+                new StoreImage(20, 100, 1, 1, 1, bad, good, StoreImage.Events.NONE, Map.of()),
+                new StoreImage(20, 100, 1, 1, 1, good, bad, StoreImage.Events.NONE, Map.of()))) {
             assertThatThrownBy(() -> LockTable.restore(Limits.DEFAULT, store, List.of()))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("evicted up to is 101");
@@ -255,12 +259,20 @@ class StateRestorerTest {
     }
 
     private static Image session(long sequence) {
-        return new Image.OfSession(S, sequence, 200, TTL.toNanos(), "", 0, List.of());
+        return new Image.OfSession(S, sequence, 200, TTL.toNanos(), "", 0, List.of(), "", "", "");
     }
 
     private static Image hold(String name, long token, String owner, long sequence) {
         return new Image.OfLock(
-                new LockName(name), oneShot(owner, sequence), new FencingToken(token), 1, 0, List.of(ID));
+                new LockName(name),
+                oneShot(owner, sequence),
+                new FencingToken(token),
+                1,
+                0,
+                List.of(ID),
+                HoldTerms.PLAIN,
+                List.of(),
+                Optional.empty());
     }
 
     private static Image share(String name, long token, String owner, long sequence) {
@@ -311,24 +323,59 @@ class StateRestorerTest {
 
     private static Image hold(String name, long logIndex, long atNanos) {
         return new Image.OfLock(
-                new LockName(name), oneShot("A", 1), new FencingToken(1), logIndex, atNanos, List.of(ID));
+                new LockName(name),
+                oneShot("A", 1),
+                new FencingToken(1),
+                logIndex,
+                atNanos,
+                List.of(ID),
+                HoldTerms.PLAIN,
+                List.of(),
+                Optional.empty());
     }
 
     private static Image holdOfSession(String name, long token) {
         return new Image.OfLock(
-                new LockName(name), new OwnerImage.OfSession(S), new FencingToken(token), 1, 0, List.of(ID));
+                new LockName(name),
+                new OwnerImage.OfSession(S),
+                new FencingToken(token),
+                1,
+                0,
+                List.of(ID),
+                HoldTerms.PLAIN,
+                List.of(),
+                Optional.empty());
     }
 
     private static Image waiter(String name, long sequence, String owner, long leaseSequence) {
-        return new Image.OfWaiter(new LockName(name), sequence, oneShot(owner, leaseSequence), 1, 0, 300, List.of(ID));
+        return new Image.OfWaiter(
+                new LockName(name),
+                sequence,
+                oneShot(owner, leaseSequence),
+                1,
+                0,
+                300,
+                List.of(ID),
+                HoldTerms.PLAIN,
+                List.of());
     }
 
     private static Image waiterOfSession() {
-        return new Image.OfWaiter(new LockName("k"), 2, new OwnerImage.OfSession(S), 1, 0, 300, List.of(ID));
+        return new Image.OfWaiter(
+                new LockName("k"), 2, new OwnerImage.OfSession(S), 1, 0, 300, List.of(ID), HoldTerms.PLAIN, List.of());
     }
 
     private static Image waiterAt(long logIndex, long queuedAtNanos) {
-        return new Image.OfWaiter(new LockName("k"), 3, oneShot("B", 2), logIndex, queuedAtNanos, 300, List.of(ID));
+        return new Image.OfWaiter(
+                new LockName("k"),
+                3,
+                oneShot("B", 2),
+                logIndex,
+                queuedAtNanos,
+                300,
+                List.of(ID),
+                HoldTerms.PLAIN,
+                List.of());
     }
 
     private static OwnerImage oneShot(String owner, long sequence) {

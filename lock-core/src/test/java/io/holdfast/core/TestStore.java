@@ -138,7 +138,7 @@ final class TestStore {
 
         SentAcquire asks(String name, Duration wait, HoldTerms terms) {
             return new SentAcquire(
-                    new Command.Acquire(owner, new LockName(name), request(), 0, wait.toNanos(), "", terms, false));
+                    new Command.Acquire(owner, new LockName(name), request(), 0, wait.toNanos(), "", terms, false, ""));
         }
 
         Command.Release releasing(String name) {
@@ -239,6 +239,8 @@ final class TestStore {
                 request(),
                 ttl.toNanos(),
                 wait.toNanos(),
+                "",
+                false,
                 "");
     }
 
@@ -282,7 +284,8 @@ final class TestStore {
                 wait.toNanos(),
                 "",
                 terms,
-                false);
+                false,
+                "");
     }
 
     Command.Convert converting(String name, String owner, HoldMode mode) {

@@ -8,14 +8,13 @@ import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.node.Node;
 import io.holdfast.server.node.StartException;
+import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -99,10 +98,8 @@ public final class RealHoldfast implements AutoCloseable {
     public void close() {
         client.close();
         node.close();
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
+        try {
+            Folders.delete(folder);
         } catch (IOException e) {
             LOG.warn("Cannot remove {}: {}", folder, e.toString());
         }

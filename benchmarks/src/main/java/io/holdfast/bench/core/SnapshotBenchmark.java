@@ -3,6 +3,7 @@ package io.holdfast.bench.core;
 import io.holdfast.core.image.Changes;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
+import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.snapshot.Checkpoint;
 import io.holdfast.statemachine.snapshot.LoadedTable;
 import io.holdfast.statemachine.snapshot.SnapshotChanges;
@@ -10,12 +11,10 @@ import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -96,10 +95,6 @@ public class SnapshotBenchmark {
     @TearDown
     public void remove() throws IOException {
         Objects.requireNonNull(states).close();
-        try (Stream<Path> files = Files.walk(Objects.requireNonNull(folder))) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
+        Folders.delete(Objects.requireNonNull(folder));
     }
 }

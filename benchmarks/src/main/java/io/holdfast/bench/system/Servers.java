@@ -1,10 +1,10 @@
 package io.holdfast.bench.system;
 
+import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,13 +45,7 @@ public final class Servers {
 
     /** Deletes the data of an earlier run. */
     void deleteData() throws IOException {
-        if (Files.exists(folder)) {
-            try (Stream<Path> files = Files.walk(folder)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
-        }
+        Folders.delete(folder);
         Files.createDirectories(folder);
     }
 

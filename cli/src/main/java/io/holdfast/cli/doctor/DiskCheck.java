@@ -1,5 +1,6 @@
 package io.holdfast.cli.doctor;
 
+import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -24,7 +25,7 @@ final class DiskCheck {
     private DiskCheck() {}
 
     static Finding check(Path folder, long reserveBytes) {
-        Path existing = existing(folder);
+        Path existing = Folders.existing(folder);
         try {
             long[] nanos = syncTimes(existing);
             double median = nanos[nanos.length / 2] / 1e6;
@@ -44,15 +45,6 @@ final class DiskCheck {
         } catch (IOException e) {
             return Finding.problem("disk", "cannot write to " + existing + ": " + e.getMessage());
         }
-    }
-
-    /** {@return the folder, or the nearest parent folder that exists} */
-    private static Path existing(Path folder) {
-        Path found = folder.toAbsolutePath();
-        while (Files.notExists(found) && found.getParent() != null) {
-            found = found.getParent();
-        }
-        return found;
     }
 
     /** {@return the duration of each write in ns, in ascending order} */

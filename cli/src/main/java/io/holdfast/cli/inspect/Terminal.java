@@ -50,9 +50,7 @@ final class Terminal implements AutoCloseable {
         // this.
         stty("-icanon", "-echo", "susp", "undef");
         Printer.out().print(START);
-        Thread keys = new Thread(() -> waitForQuit(viewer), "holdfast-keys");
-        keys.setDaemon(true);
-        keys.start();
+        Thread.ofPlatform().daemon().name("holdfast-keys").start(() -> waitForQuit(viewer));
         return terminal;
     }
 

@@ -70,17 +70,13 @@ final class Job {
     /** Calls a listener with the exit code when the command has ended. */
     void onEnd(IntConsumer listener) {
         // Its own thread: onExit() uses the common pool, which other code may keep busy.
-        Thread waiting = new Thread(
-                () -> {
-                    try {
-                        listener.accept(end.await());
-                    } catch (InterruptedException e) {
-                        Thread.currentThread().interrupt(); // does not happen
-                    }
-                },
-                "holdfast-job");
-        waiting.setDaemon(true);
-        waiting.start();
+        Thread.ofPlatform().daemon().name("holdfast-job").start(() -> {
+            try {
+                listener.accept(end.await());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt(); // does not happen
+            }
+        });
     }
 
     /** Remembers all present descendants, to kill them later even if their parents have ended. */

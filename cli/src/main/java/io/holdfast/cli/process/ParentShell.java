@@ -38,9 +38,7 @@ public final class ParentShell {
 
     private ParentShell(Path folder) throws IOException {
         orders = Files.newOutputStream(folder.resolve("orders"));
-        Thread reader = new Thread(() -> readAnswers(folder.resolve("answers")), "holdfast-parent");
-        reader.setDaemon(true);
-        reader.start();
+        Thread.ofPlatform().daemon().name("holdfast-parent").start(() -> readAnswers(folder.resolve("answers")));
     }
 
     /**

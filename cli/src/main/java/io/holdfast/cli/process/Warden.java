@@ -39,9 +39,7 @@ final class Warden implements AutoCloseable {
         this.process = process;
         this.gate = gate;
         this.orders = process.getOutputStream();
-        Thread reader = new Thread(this::readAnswers, "holdfast-warden");
-        reader.setDaemon(true);
-        reader.start();
+        Thread.ofPlatform().daemon().name("holdfast-warden").start(this::readAnswers);
     }
 
     /**

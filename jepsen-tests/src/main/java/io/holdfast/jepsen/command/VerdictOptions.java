@@ -1,6 +1,7 @@
 package io.holdfast.jepsen.command;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.holdfast.cli.options.OutputOptions;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.jepsen.checker.Rules;
@@ -17,23 +18,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /** Checks the evidence of a run, and prints the result. */
 final class VerdictOptions {
     private static final int MAX_PROBLEMS = 3;
 
-    private enum Format {
-        text,
-        json
-    }
-
-    @Option(
-            names = {"-o", "--output"},
-            paramLabel = "text|json",
-            defaultValue = "text",
-            description = "The format of the result (default: ${DEFAULT-VALUE}).")
-    private Format format = Format.text;
+    @Mixin
+    private OutputOptions output = new OutputOptions();
 
     /** Prints the verdict of each rule. If the evidence is in a folder, also writes a report there. */
     ExitCode report(String title, String repeat, Evidence evidence, Path folder)
@@ -46,7 +38,7 @@ final class VerdictOptions {
             new Report(title, repeat, evidence, verdicts).write(report);
         }
         RunSummary summary = RunSummary.of(title, evidence, verdicts, folder.toString());
-        if (format == Format.json) {
+        if (output.isJson()) {
             Printer.result(new ObjectMapper().writeValueAsString(summary));
         } else {
             verdicts.forEach(VerdictOptions::print);

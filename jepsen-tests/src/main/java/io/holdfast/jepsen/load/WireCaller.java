@@ -48,16 +48,6 @@ public final class WireCaller implements LockCaller {
      *
      * @param nodes all nodes
      * @param first the index of the node to start with
-     */
-    public WireCaller(List<WireConnection> nodes, int first) {
-        this(nodes, first, Duplicates.NONE);
-    }
-
-    /**
-     * Connects when it is called.
-     *
-     * @param nodes all nodes
-     * @param first the index of the node to start with
      * @param duplicates repeats some requests
      */
     public WireCaller(List<WireConnection> nodes, int first, Duplicates duplicates) {

@@ -3,6 +3,7 @@ package io.holdfast.jepsen.nemesis;
 import io.holdfast.jepsen.network.ClockedNetwork;
 import io.holdfast.jepsen.process.ClientProcess;
 import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.RepeatedAction;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,6 +4,7 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.MemberInfo;
 import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.RepeatedAction;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.TakeSnapshotRequest;

@@ -7,6 +7,7 @@ import io.holdfast.jepsen.network.PathConditions;
 import io.holdfast.jepsen.network.RequestCopies;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
+import io.holdfast.jepsen.process.RepeatedAction;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

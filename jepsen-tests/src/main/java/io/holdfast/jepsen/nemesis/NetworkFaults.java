@@ -4,6 +4,7 @@ import static io.holdfast.jepsen.network.Network.between;
 
 import io.holdfast.jepsen.network.NetworkPath;
 import io.holdfast.jepsen.network.PathConditions;
+import io.holdfast.jepsen.process.RepeatedAction;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

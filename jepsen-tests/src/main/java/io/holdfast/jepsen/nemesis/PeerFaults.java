@@ -6,6 +6,7 @@ import io.holdfast.jepsen.network.ReplyFault;
 import io.holdfast.jepsen.network.ReplyFault.Kind;
 import io.holdfast.jepsen.network.ReplyFaults;
 import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.RepeatedAction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;

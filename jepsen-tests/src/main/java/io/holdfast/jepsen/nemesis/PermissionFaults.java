@@ -7,6 +7,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
+import io.holdfast.jepsen.process.RepeatedAction;
 import io.holdfast.jepsen.wire.HarnessToken;
 import io.holdfast.jepsen.wire.RedisLine;
 import io.holdfast.jepsen.wire.WireConnection;

@@ -4,6 +4,7 @@ import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.OpenNetwork;
 import io.holdfast.jepsen.network.Site;
+import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.GetNodeStatusResponse.Role;
 import java.io.IOException;
@@ -356,10 +357,8 @@ public final class RealCluster implements AutoCloseable {
     }
 
     static void delete(Path folder) {
-        try (var files = Files.walk(folder)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
+        try {
+            Folders.delete(folder);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot remove " + folder, e);
         }

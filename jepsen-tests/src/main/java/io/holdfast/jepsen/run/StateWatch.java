@@ -6,6 +6,7 @@ import io.holdfast.jepsen.evidence.FinalState.NodeState;
 import io.holdfast.jepsen.evidence.FinalState.SeenMembers;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
+import io.holdfast.jepsen.process.RepeatedAction;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.Member;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -26,25 +28,22 @@ final class StateWatch implements AutoCloseable {
     private final RealCluster cluster;
     private final Queue<NodeState> seen = new ConcurrentLinkedQueue<>();
     private final Queue<SeenMembers> members = new ConcurrentLinkedQueue<>();
-    private final Thread thread;
-    private volatile boolean isClosed;
+    private final RepeatedAction loop;
 
     /** Starts to read. */
     StateWatch(RealCluster cluster) {
         this.cluster = cluster;
-        this.thread = Thread.ofVirtual().name("state watch").start(this::watch);
+        AtomicInteger rounds = new AtomicInteger();
+        this.loop = new RepeatedAction(() -> watch(rounds.getAndIncrement()));
     }
 
-    private void watch() {
-        for (int count = 0; !isClosed; count++) {
-            int round = count;
-            // All at the same time, because only states at the same log index can be compared.
-            cluster.nodes().stream()
-                    .map(node -> CompletableFuture.runAsync(() -> read(node, round), Thread::startVirtualThread))
-                    .toList()
-                    .forEach(CompletableFuture::join);
-            LockSupport.parkNanos(INTERVAL.toNanos());
-        }
+    private void watch(int round) {
+        // All at the same time, because only states at the same log index can be compared.
+        cluster.nodes().stream()
+                .map(node -> CompletableFuture.runAsync(() -> read(node, round), Thread::startVirtualThread))
+                .toList()
+                .forEach(CompletableFuture::join);
+        LockSupport.parkNanos(INTERVAL.toNanos());
     }
 
     private void read(NodeProcess node, int round) {
@@ -89,11 +88,6 @@ final class StateWatch implements AutoCloseable {
     /** Stops after the present check. */
     @Override
     public void close() {
-        isClosed = true;
-        try {
-            thread.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        loop.finish();
     }
 }

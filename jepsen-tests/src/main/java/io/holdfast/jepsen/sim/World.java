@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.sim;
 
+import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.jepsen.history.RecordedMode;
 import io.holdfast.jepsen.history.Recorder;
@@ -23,6 +24,7 @@ import io.holdfast.server.proposer.ProposerConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** The nodes and clients of one simulation. */
@@ -87,9 +89,7 @@ final class World {
     private static NodeSettings settings(SeededRandom random) {
         boolean isTight = random.oneIn(4);
         Limits limits = new Limits(
-                10_000,
-                1_000,
-                100,
+                Map.of(Limit.LEASES, 10_000, Limit.WAITERS_PER_LOCK, 1_000, Limit.LOCKS_PER_SESSION, 100),
                 100,
                 isTight ? 40 : 200,
                 (isTight ? 6_000 : 60_000) * MILLISECOND,

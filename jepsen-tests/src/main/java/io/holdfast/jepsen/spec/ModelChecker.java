@@ -2,6 +2,7 @@ package io.holdfast.jepsen.spec;
 
 import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.jepsen.process.Reaper;
+import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -147,15 +148,7 @@ public final class ModelChecker {
         } finally {
             process.destroyForcibly();
             Reaper.remove(process);
-            delete(states);
-        }
-    }
-
-    static void delete(Path folder) throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
+            Folders.delete(states);
         }
     }
 

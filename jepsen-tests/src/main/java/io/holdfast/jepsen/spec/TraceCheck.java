@@ -1,6 +1,7 @@
 package io.holdfast.jepsen.spec;
 
 import io.holdfast.jepsen.checker.Verdict;
+import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -135,7 +136,7 @@ public final class TraceCheck {
             }
             return ModelChecker.run(folder, SPECIFICATION, "Trace.cfg", 1);
         } finally {
-            ModelChecker.delete(folder);
+            Folders.delete(folder);
         }
     }
 }

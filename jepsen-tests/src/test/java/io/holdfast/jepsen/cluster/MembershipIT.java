@@ -69,8 +69,8 @@ class MembershipIT {
             remove(cluster, library, cluster.leader());
             moreGrants(load);
             System.out.println("longest pause while members came and went: "
-                    + probe.longestPause().toMillis() + " ms");
-            assertThat(probe.longestPause()).isLessThan(LONGEST_PAUSE);
+                    + Scenarios.longestPause(probe).toMillis() + " ms");
+            assertThat(Scenarios.longestPause(probe)).isLessThan(LONGEST_PAUSE);
             return load.stop();
         }
     }

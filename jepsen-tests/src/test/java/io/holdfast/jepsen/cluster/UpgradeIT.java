@@ -72,7 +72,7 @@ class UpgradeIT {
             long all = System.nanoTime();
             await().atMost(PATIENCE)
                     .until(() -> levels(cluster).stream().allMatch(level -> level == FeatureLevel.NEWEST));
-            assertThat(probe.serviceAfter(all, PATIENCE)).isPositive();
+            assertThat(Scenarios.serviceAfter(probe, all)).isPositive();
             moreGrants(load);
             HistoryIT.check(load.stop());
         }

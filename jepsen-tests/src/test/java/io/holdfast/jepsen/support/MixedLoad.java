@@ -9,6 +9,7 @@ import io.holdfast.jepsen.history.RecordedMode;
 import io.holdfast.jepsen.history.RunHistory;
 import io.holdfast.jepsen.load.ClientCaller;
 import io.holdfast.jepsen.load.ClientLoadRun;
+import io.holdfast.jepsen.load.Duplicates;
 import io.holdfast.jepsen.load.LoadPlan;
 import io.holdfast.jepsen.load.LockCaller;
 import io.holdfast.jepsen.load.WireCaller;
@@ -36,7 +37,9 @@ public final class MixedLoad {
     public static ClientLoadRun start(LoadPlan plan, RealCluster cluster, HoldfastClient library) {
         List<WireConnection> nodes = Scenarios.wires(cluster);
         List<LockCaller> callers = IntStream.range(0, plan.clients())
-                .mapToObj(i -> i % 2 == 0 ? new ClientCaller(library) : new WireCaller(nodes, i % nodes.size()))
+                .mapToObj(i -> i % 2 == 0
+                        ? new ClientCaller(library)
+                        : new WireCaller(nodes, i % nodes.size(), Duplicates.NONE))
                 .toList();
         return new ClientLoadRun(plan, callers);
     }

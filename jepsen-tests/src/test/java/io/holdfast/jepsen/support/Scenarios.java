@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 /** Scenarios and clients that several tests use. */
 public final class Scenarios {
@@ -64,11 +65,11 @@ public final class Scenarios {
         try (HoldfastClient library = library(cluster);
                 ServiceProbe probe = new ServiceProbe(Names.fresh("probe"), new ClientCaller(library), Duration.ZERO)) {
             for (int i = 0; i < kills; i++) {
-                probe.serviceAfter(System.nanoTime(), PATIENCE);
+                serviceAfter(probe, System.nanoTime());
                 NodeProcess leader = cluster.leader();
                 long killed = System.nanoTime();
                 leader.kill();
-                gaps.add(probe.serviceAfter(killed, PATIENCE) - killed);
+                gaps.add(serviceAfter(probe, killed) - killed);
                 cluster.heal();
             }
         }
@@ -92,5 +93,24 @@ public final class Scenarios {
 
     public static List<WireConnection> wires(RealCluster cluster) {
         return cluster.nodes().stream().map(NodeProcess::wire).toList();
+    }
+
+    /** {@return when the first acquire that was sent after this time was granted}. Waits for it. */
+    public static long serviceAfter(ServiceProbe probe, long nanoTime) {
+        await("service")
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(5))
+                .atMost(PATIENCE)
+                .until(() -> probe.servedSince(nanoTime) > 0);
+        return probe.served().tailMap(nanoTime).firstEntry().getValue();
+    }
+
+    /** {@return the longest time between two grants so far} */
+    public static Duration longestPause(ServiceProbe probe) {
+        List<Long> grants = List.copyOf(probe.served().values());
+        return Duration.ofNanos(IntStream.range(1, grants.size())
+                .mapToLong(i -> grants.get(i) - grants.get(i - 1))
+                .max()
+                .orElse(0));
     }
 }

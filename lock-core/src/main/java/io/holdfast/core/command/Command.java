@@ -88,15 +88,9 @@ public sealed interface Command {
             RecordChecks.namespace(namespace);
         }
 
-        /** Creates a command without a principal. */
-        public OpenSession(
-                SessionId session, long issuedAtNanos, long ttlNanos, String label, String metadata, String namespace) {
-            this(session, issuedAtNanos, ttlNanos, label, metadata, namespace, "");
-        }
-
         /** Creates a command without metadata, namespace and principal. */
         public OpenSession(SessionId session, long issuedAtNanos, long ttlNanos, String label) {
-            this(session, issuedAtNanos, ttlNanos, label, "", "");
+            this(session, issuedAtNanos, ttlNanos, label, "", "", "");
         }
     }
 
@@ -152,23 +146,10 @@ public sealed interface Command {
             RecordChecks.leaseRequest(owner, ttlNanos, waitNanos, label);
         }
 
-        /** Creates a command without a principal. */
-        public Acquire(
-                LeaseOwner owner,
-                LockName name,
-                RequestIdentity request,
-                long ttlNanos,
-                long waitNanos,
-                String label,
-                HoldTerms terms,
-                boolean allowDeadlock) {
-            this(owner, name, request, ttlNanos, waitNanos, label, terms, allowDeadlock, "");
-        }
-
         /** Creates the command for exclusive mode, without a value, a lock-delay and a principal. */
         public Acquire(
                 LeaseOwner owner, LockName name, RequestIdentity request, long ttlNanos, long waitNanos, String label) {
-            this(owner, name, request, ttlNanos, waitNanos, label, HoldTerms.PLAIN, false);
+            this(owner, name, request, ttlNanos, waitNanos, label, HoldTerms.PLAIN, false, "");
         }
     }
 
@@ -204,29 +185,6 @@ public sealed interface Command {
         public AcquireAll {
             locks = RecordChecks.lockSet(2, locks);
             RecordChecks.leaseRequest(owner, ttlNanos, waitNanos, label);
-        }
-
-        /** Creates a command without a principal. */
-        public AcquireAll(
-                LeaseOwner owner,
-                List<RequestedLock> locks,
-                RequestIdentity request,
-                long ttlNanos,
-                long waitNanos,
-                String label,
-                boolean allowDeadlock) {
-            this(owner, locks, request, ttlNanos, waitNanos, label, allowDeadlock, "");
-        }
-
-        /** Creates a command without a principal that is refused if waiting would cause a deadlock. */
-        public AcquireAll(
-                LeaseOwner owner,
-                List<RequestedLock> locks,
-                RequestIdentity request,
-                long ttlNanos,
-                long waitNanos,
-                String label) {
-            this(owner, locks, request, ttlNanos, waitNanos, label, false);
         }
 
         /** {@return the first lock of the command} */

@@ -39,12 +39,7 @@ public sealed interface Outcome {
      * @param holder the current holder of the lock. Empty during a lock-delay, and if the lock is free but reserved for
      *     a set that is the first in the queue. For a set: the holder of the first lock that the owner cannot get yet
      */
-    record Queued(Optional<HoldView> holder) implements Outcome {
-        /** Creates the outcome for a lock with a holder. */
-        public Queued(HoldView holder) {
-            this(Optional.of(holder));
-        }
-    }
+    record Queued(Optional<HoldView> holder) implements Outcome {}
 
     /**
      * The lock is held by another owner, and the request does not wait. Retries get the same answer.

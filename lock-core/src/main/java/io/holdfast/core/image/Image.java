@@ -87,18 +87,6 @@ public sealed interface Image {
             }
         }
 
-        /** Creates a session without metadata, namespace and principal. */
-        public OfSession(
-                SessionId session,
-                long sequence,
-                long deadlineNanos,
-                long ttlNanos,
-                String label,
-                long seenUpTo,
-                List<Answered> answers) {
-            this(session, sequence, deadlineNanos, ttlNanos, label, seenUpTo, answers, "", "", "");
-        }
-
         @Override
         public ImageKey key() {
             return new ImageKey.OfSession(session);
@@ -136,17 +124,6 @@ public sealed interface Image {
             RecordChecks.atLeast(0, grantedAtNanos, "grant time");
             requests = List.copyOf(requests);
             setRequests = List.copyOf(setRequests);
-        }
-
-        /** Creates a hold in exclusive mode, without a value and a lock-delay. */
-        public OfLock(
-                LockName name,
-                OwnerImage owner,
-                FencingToken token,
-                long logIndex,
-                long grantedAtNanos,
-                List<RequestIdentity> requests) {
-            this(name, owner, token, logIndex, grantedAtNanos, requests, HoldTerms.PLAIN, List.of(), Optional.empty());
         }
 
         @Override
@@ -229,18 +206,6 @@ public sealed interface Image {
         public List<RequestedLock> locks() {
             return Stream.concat(Stream.of(new RequestedLock(name, terms)), others.stream())
                     .toList();
-        }
-
-        /** Creates a waiter for one lock in exclusive mode, without a value and a lock-delay. */
-        public OfWaiter(
-                LockName name,
-                long sequence,
-                OwnerImage owner,
-                long logIndex,
-                long queuedAtNanos,
-                long deadlineNanos,
-                List<RequestIdentity> requests) {
-            this(name, sequence, owner, logIndex, queuedAtNanos, deadlineNanos, requests, HoldTerms.PLAIN, List.of());
         }
 
         @Override

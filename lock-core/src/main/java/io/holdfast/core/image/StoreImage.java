@@ -32,7 +32,7 @@ public record StoreImage(
         Map<Limit, Integer> limits) {
     /** The record of a new store. */
     public static final StoreImage NEW =
-            new StoreImage(0, 0, 0, 0, 1, new Memory(0, -1), new Memory(0, -1), Events.NONE);
+            new StoreImage(0, 0, 0, 0, 1, new Memory(0, -1), new Memory(0, -1), Events.NONE, Map.of());
 
     /** Refuses numbers out of range. */
     public StoreImage {
@@ -43,28 +43,6 @@ public record StoreImage(
         RecordChecks.atLeast(1, featureLevel, "feature level");
         limits = copyOf(limits);
         limits.forEach(RecordChecks::limit);
-    }
-
-    /** Creates a store without limits that operators have set. */
-    public StoreImage(
-            long appliedIndex,
-            long clockNanos,
-            long lastToken,
-            long lastSequence,
-            int featureLevel,
-            Memory finished,
-            Memory ended,
-            Events events) {
-        this(
-                appliedIndex,
-                clockNanos,
-                lastToken,
-                lastSequence,
-                featureLevel,
-                finished,
-                ended,
-                events,
-                new EnumMap<>(Limit.class));
     }
 
     private static Map<Limit, Integer> copyOf(Map<Limit, Integer> limits) {

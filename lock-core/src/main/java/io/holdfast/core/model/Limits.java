@@ -7,7 +7,7 @@ import java.util.Map;
 /**
  * The limits of a store. Outcomes depend on them, so they must be the same on every node.
  *
- * @param most the value of each limit that operators can change
+ * @param most the value of each limit that operators can change; a missing one has its usual value
  * @param openRequestsPerSession the maximum number of answers in one session that the client has not confirmed
  * @param finishedRequests the maximum number of finished requests that are remembered by id. When more finish, the
  *     oldest are removed, and requests sent before them are refused
@@ -26,35 +26,18 @@ public record Limits(
         int events,
         long eventBytes) {
     /** The limits of a new store. */
-    public static final Limits DEFAULT = new Limits(usual(), 1_024, 262_144, 60_000_000_000L, 4_096, 65_536, 64L << 20);
+    public static final Limits DEFAULT =
+            new Limits(Map.of(), 1_024, 262_144, 60_000_000_000L, 4_096, 65_536, 64L << 20);
 
-    /** Copies the map. Refuses missing values and values out of range. */
+    /** Copies the map. Refuses values out of range. */
     public Limits {
-        most = copyOf(most);
+        Map<Limit, Integer> all = new EnumMap<>(Limit.class);
         for (Limit limit : Limit.values()) {
-            RecordChecks.limit(limit, most.getOrDefault(limit, -1));
+            int value = most.getOrDefault(limit, limit.usual());
+            RecordChecks.limit(limit, value);
+            all.put(limit, value);
         }
-    }
-
-    /** Creates limits with default values for all that is not a parameter. */
-    public Limits(
-            int leases,
-            int waitersPerLock,
-            int locksPerSession,
-            int openRequestsPerSession,
-            int finishedRequests,
-            long dedupeWindowNanos,
-            int expiryBatch,
-            int events,
-            long eventBytes) {
-        this(
-                usualBut(leases, waitersPerLock, locksPerSession),
-                openRequestsPerSession,
-                finishedRequests,
-                dedupeWindowNanos,
-                expiryBatch,
-                events,
-                eventBytes);
+        most = Collections.unmodifiableMap(all);
     }
 
     /**
@@ -79,27 +62,5 @@ public record Limits(
         changed.put(limit, value);
         return new Limits(
                 changed, openRequestsPerSession, finishedRequests, dedupeWindowNanos, expiryBatch, events, eventBytes);
-    }
-
-    private static Map<Limit, Integer> usual() {
-        Map<Limit, Integer> all = new EnumMap<>(Limit.class);
-        for (Limit limit : Limit.values()) {
-            all.put(limit, limit.usual());
-        }
-        return all;
-    }
-
-    private static Map<Limit, Integer> usualBut(int leases, int waitersPerLock, int locksPerSession) {
-        Map<Limit, Integer> all = usual();
-        all.put(Limit.LEASES, leases);
-        all.put(Limit.WAITERS_PER_LOCK, waitersPerLock);
-        all.put(Limit.LOCKS_PER_SESSION, locksPerSession);
-        return all;
-    }
-
-    private static Map<Limit, Integer> copyOf(Map<Limit, Integer> most) {
-        Map<Limit, Integer> copy = new EnumMap<>(Limit.class);
-        copy.putAll(most);
-        return Collections.unmodifiableMap(copy);
     }
 }

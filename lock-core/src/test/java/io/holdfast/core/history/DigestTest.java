@@ -9,6 +9,7 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
@@ -17,6 +18,7 @@ import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.model.SessionId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -142,7 +144,14 @@ class DigestTest {
     }
 
     private static String digest(List<At> log) {
-        LockTable table = new LockTable(new Limits(9, 9, 9, 9, 1, 60 * SECOND, 9, 1_000, 1 << 20));
+        LockTable table = new LockTable(new Limits(
+                Map.of(Limit.LEASES, 9, Limit.WAITERS_PER_LOCK, 9, Limit.LOCKS_PER_SESSION, 9),
+                9,
+                1,
+                60 * SECOND,
+                9,
+                1_000,
+                1 << 20));
         for (int i = 0; i < log.size(); i++) {
             At at = log.get(i);
             table.apply(new Position(i + 1, at.seconds * SECOND, at.wallTimeMillis), at.commands);
@@ -173,13 +182,14 @@ class DigestTest {
 
     private static Command acquire(String owner, long id, HoldTerms terms) {
         return new Command.Acquire(
-                new LeaseOwner.OneShot(owner), K, id(id), 10 * SECOND, Bounds.WAIT_FOREVER, "", terms, false);
+                new LeaseOwner.OneShot(owner), K, id(id), 10 * SECOND, Bounds.WAIT_FOREVER, "", terms, false, "");
     }
 
     private static Command acquireAll(String owner, long id) {
         List<RequestedLock> requestedLocks =
                 List.of(new RequestedLock(K, HoldTerms.PLAIN), new RequestedLock(new LockName("l"), HoldTerms.PLAIN));
-        return new Command.AcquireAll(new LeaseOwner.OneShot(owner), requestedLocks, id(id), 10 * SECOND, 0, "");
+        return new Command.AcquireAll(
+                new LeaseOwner.OneShot(owner), requestedLocks, id(id), 10 * SECOND, 0, "", false, "");
     }
 
     private static HoldTerms delay(long seconds) {

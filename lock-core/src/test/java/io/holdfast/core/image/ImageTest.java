@@ -10,6 +10,7 @@ import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.FinishedRequest;
+import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
@@ -18,6 +19,8 @@ import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.SessionId;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -74,16 +77,24 @@ class ImageTest {
                 refused("owner_label", () -> new OwnerImage.OneShot(A, 1, 0, TTL, "\uD800", "")),
                 refused("sequence", () -> new OwnerImage.OneShot(A, 0, 0, TTL, "", "")),
                 refused("deadline", () -> new OwnerImage.OneShot(A, 1, -1, TTL, "", "")),
-                refused("log index", () -> new Image.OfLock(K, OF_S, TOKEN, 0, 0, ONE)),
-                refused("grant time", () -> new Image.OfLock(K, OF_S, TOKEN, 1, -1, ONE)),
+                refused(
+                        "log index",
+                        () -> new Image.OfLock(
+                                K, OF_S, TOKEN, 0, 0, ONE, HoldTerms.PLAIN, List.of(), Optional.empty())),
+                refused(
+                        "grant time",
+                        () -> new Image.OfLock(
+                                K, OF_S, TOKEN, 1, -1, ONE, HoldTerms.PLAIN, List.of(), Optional.empty())),
                 refused("sequence", () -> new Image.Revocation(0, 0, "why", "")),
                 refused("deadline", () -> new Image.Revocation(1, -1, "why", "")),
                 refused("reason", () -> new Image.Revocation(1, 0, "", "")),
-                refused("sequence", () -> new Image.OfWaiter(K, 0, OF_S, 1, 0, 0, ONE)),
-                refused("log index", () -> new Image.OfWaiter(K, 1, OF_S, 0, 0, 0, ONE)),
-                refused("queue time", () -> new Image.OfWaiter(K, 1, OF_S, 1, -1, 0, ONE)),
-                refused("deadline", () -> new Image.OfWaiter(K, 1, OF_S, 1, 0, -1, ONE)),
-                refused("at least one request", () -> new Image.OfWaiter(K, 1, OF_S, 1, 0, 0, List.of())),
+                refused("sequence", () -> new Image.OfWaiter(K, 0, OF_S, 1, 0, 0, ONE, HoldTerms.PLAIN, List.of())),
+                refused("log index", () -> new Image.OfWaiter(K, 1, OF_S, 0, 0, 0, ONE, HoldTerms.PLAIN, List.of())),
+                refused("queue time", () -> new Image.OfWaiter(K, 1, OF_S, 1, -1, 0, ONE, HoldTerms.PLAIN, List.of())),
+                refused("deadline", () -> new Image.OfWaiter(K, 1, OF_S, 1, 0, -1, ONE, HoldTerms.PLAIN, List.of())),
+                refused(
+                        "at least one request",
+                        () -> new Image.OfWaiter(K, 1, OF_S, 1, 0, 0, List.of(), HoldTerms.PLAIN, List.of())),
                 refused("ordinal", () -> new Image.OfFinished(0, ID, HELD, 0)),
                 refused("finish time", () -> new Image.OfFinished(1, ID, HELD, -1)),
                 refused("ordinal", () -> new Image.OfEnded(0, S, EndReason.EXPIRED, 0)),
@@ -129,10 +140,10 @@ class ImageTest {
         List<Image.Answered> answered = Arrays.stream(answers)
                 .mapToObj(it -> new Image.Answered(it, HELD))
                 .toList();
-        return new Image.OfSession(S, sequence, deadline, ttl, label, seenUpTo, answered);
+        return new Image.OfSession(S, sequence, deadline, ttl, label, seenUpTo, answered, "", "", "");
     }
 
     private static StoreImage store(long index, long clock, long token, long sequence, int level) {
-        return new StoreImage(index, clock, token, sequence, level, EMPTY, EMPTY, StoreImage.Events.NONE);
+        return new StoreImage(index, clock, token, sequence, level, EMPTY, EMPTY, StoreImage.Events.NONE, Map.of());
     }
 }

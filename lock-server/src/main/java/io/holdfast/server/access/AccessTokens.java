@@ -120,7 +120,7 @@ public final class AccessTokens {
         return digest(token.getBytes(UTF_8));
     }
 
-    static byte[] digest(byte[] bytes) {
+    public static byte[] digest(byte[] bytes) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(bytes);
         } catch (NoSuchAlgorithmException e) {

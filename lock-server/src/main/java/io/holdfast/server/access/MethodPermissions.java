@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  * compares.
  */
 public final class MethodPermissions {
-    private static final Map<String, Rule> RULES = new HashMap<>();
+    static final Map<String, Rule> RULES = new HashMap<>();
 
     /** The methods that are not rate-limited, because a client keeps or returns a lock with them. */
     private static final Set<String> UNLIMITED = Stream.of(
@@ -156,16 +156,6 @@ public final class MethodPermissions {
     static Rule of(MethodDescriptor<?, ?> method) {
         boolean isReflection = "grpc.reflection.v1.ServerReflection".equals(method.getServiceName());
         return isReflection ? Rule.NONE : RULES.getOrDefault(method.getFullMethodName(), UNKNOWN);
-    }
-
-    /**
-     * {@return the full names of the methods in the table, and the permission of each; PERMISSION_UNSPECIFIED if any
-     * caller can use it}
-     */
-    static Map<String, Permission> table() {
-        Map<String, Permission> table = new HashMap<>();
-        RULES.forEach((method, rule) -> table.put(method, rule.permission()));
-        return table;
     }
 
     /**

@@ -23,23 +23,6 @@ public record GrpcConfig(
         int maxPageSize,
         int maxWaiters,
         long maxCallBytes) {
-    /** Gives the calls an eighth of the heap. */
-    public GrpcConfig(
-            int maxRequestBytes,
-            int maxConnections,
-            int maxCallsPerConnection,
-            Duration leaderWait,
-            Duration forwardTimeout,
-            int maxPageSize,
-            int maxWaiters) {
-        this(
-                maxRequestBytes,
-                maxConnections,
-                maxCallsPerConnection,
-                leaderWait,
-                forwardTimeout,
-                maxPageSize,
-                maxWaiters,
-                Runtime.getRuntime().maxMemory() / 8);
-    }
+    /** An eighth of the heap. */
+    public static final long USUAL_CALL_BYTES = Runtime.getRuntime().maxMemory() / 8;
 }

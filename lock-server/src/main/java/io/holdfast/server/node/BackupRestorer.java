@@ -8,6 +8,7 @@ import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.statemachine.disk.DamagedDataException;
+import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.folder.RaftSeed;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
@@ -16,15 +17,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Restores a backup into the data folder of a node before its first start. All members of the new cluster must restore
@@ -101,7 +99,7 @@ public final class BackupRestorer {
         boolean isDone = false;
         try {
             Path unpacked = config.data().resolve(UNPACKED);
-            delete(unpacked);
+            Folders.delete(unpacked);
             Files.createDirectory(unpacked);
             BackupManifest manifest = BackupReader.unpack(backup, unpacked);
             RestoreEpoch epoch = RestoreEpoch.choose(
@@ -111,7 +109,7 @@ public final class BackupRestorer {
                     config.members().size(),
                     Instant.now());
             ClusterId id = plant(manifest, unpacked, epoch.indexesAhead());
-            delete(unpacked);
+            Folders.delete(unpacked);
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);
             isDone = true;
@@ -160,21 +158,8 @@ public final class BackupRestorer {
     private void clear() throws IOException {
         Optional<Path> next = DataFolder.otherFile(config.data(), DataFolder.HARMLESS);
         while (next.isPresent()) {
-            delete(next.get());
+            Folders.delete(next.get());
             next = DataFolder.otherFile(config.data(), DataFolder.HARMLESS);
-        }
-    }
-
-    private static void delete(Path root) throws IOException {
-        if (Files.notExists(root)) {
-            return;
-        }
-        List<Path> paths;
-        try (Stream<Path> all = Files.walk(root)) {
-            paths = all.sorted(Comparator.reverseOrder()).toList();
-        }
-        for (Path path : paths) {
-            Files.delete(path);
         }
     }
 }

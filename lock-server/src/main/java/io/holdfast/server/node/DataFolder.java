@@ -1,6 +1,7 @@
 package io.holdfast.server.node;
 
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.channels.FileChannel;
@@ -96,7 +97,7 @@ final class DataFolder implements AutoCloseable {
         Path folder = config.data();
         try {
             if (Files.notExists(folder)) {
-                requireWritable(config, existing(folder));
+                requireWritable(config, Folders.existing(folder));
                 return false;
             }
             if (!Files.isDirectory(folder)) {
@@ -112,15 +113,6 @@ final class DataFolder implements AutoCloseable {
         } catch (IOException e) {
             throw refused(config, "cannot be used: " + e);
         }
-    }
-
-    /** {@return the folder itself, or its nearest parent that exists} */
-    static Path existing(Path folder) {
-        Path found = folder.toAbsolutePath();
-        while (Files.notExists(found) && found.getParent() != null) {
-            found = found.getParent();
-        }
-        return found;
     }
 
     private static void requireWritable(ServerConfig config, Path folder) throws IOException, StartException {
@@ -147,9 +139,10 @@ final class DataFolder implements AutoCloseable {
 
     /** Assigns the folder to this node. */
     static void claim(ServerConfig config) throws IOException {
-        write(
+        Folders.write(
                 config.data().resolve(IDENTITY),
-                "format=" + FORMAT + "\ncluster=" + config.cluster() + "\nnode=" + config.node() + "\n");
+                ("format=" + FORMAT + "\ncluster=" + config.cluster() + "\nnode=" + config.node() + "\n")
+                        .getBytes(StandardCharsets.UTF_8));
     }
 
     /**
@@ -174,7 +167,7 @@ final class DataFolder implements AutoCloseable {
                 checkOwner(config);
                 Path aside = folder.resolveSibling(folder.getFileName() + ".aside-" + ASIDE.format(now));
                 Files.move(folder, aside, StandardCopyOption.ATOMIC_MOVE);
-                sync(aside.resolveSibling(""));
+                Folders.force(aside.resolveSibling(""));
                 return Optional.of(aside);
             } finally {
                 taken.close();
@@ -202,7 +195,7 @@ final class DataFolder implements AutoCloseable {
             // Only this node may read the data.
             Files.createDirectories(folder);
             Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
-            sync(folder.resolveSibling(""));
+            Folders.force(folder.resolveSibling(""));
         }
     }
 
@@ -257,25 +250,6 @@ final class DataFolder implements AutoCloseable {
         if (!found.equals(wanted)) {
             throw new StartException(config.file() + ": " + key + " is " + wanted + ", but data folder " + config.data()
                     + " belongs to " + key + " " + found);
-        }
-    }
-
-    /** Writes the whole file or nothing, because the node could not start with an incomplete one. */
-    private static void write(Path file, String text) throws IOException {
-        Path draft = file.resolveSibling(NEW_IDENTITY);
-        try (FileChannel channel = FileChannel.open(
-                draft, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
-            channel.write(StandardCharsets.UTF_8.encode(text));
-            channel.force(true);
-        }
-        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
-        // Otherwise a power failure could leave a folder with a log but without an identity.
-        sync(file.resolveSibling(""));
-    }
-
-    private static void sync(Path folder) throws IOException {
-        try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 

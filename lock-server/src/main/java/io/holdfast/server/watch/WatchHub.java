@@ -55,8 +55,7 @@ public final class WatchHub implements AutoCloseable {
         this.buffer = new EventBuffer(config.bufferEvents());
         this.fanout = new Fanout(buffer, encoder, nanoTime);
         this.checkedAtNanos = nanoTime.getAsLong();
-        this.thread = new Thread(this::run, "holdfast-watch");
-        this.thread.setDaemon(true);
+        this.thread = Thread.ofPlatform().daemon().name("holdfast-watch").unstarted(this::run);
     }
 
     /** Starts the thread that sends events. */

@@ -60,8 +60,8 @@ class PermissionsTest {
         Map<String, Permission> manual = new TreeMap<>();
         PermissionCases.manual().forEach((method, row) -> manual.put(method, row.permission()));
         Map<String, Permission> present = new TreeMap<>();
-        MethodPermissions.table()
-                .forEach((method, permission) -> present.put(method.substring(method.indexOf('/') + 1), permission));
+        MethodPermissions.RULES.forEach(
+                (method, rule) -> present.put(method.substring(method.indexOf('/') + 1), rule.permission()));
         present.remove("CarryCalls"); // each call on such a stream is checked by itself
 
         assertThat(manual).isEqualTo(present);

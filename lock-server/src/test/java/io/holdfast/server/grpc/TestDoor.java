@@ -32,8 +32,15 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /** A real door on a free port, with a fake store, a fake cluster and a client. */
 public final class TestDoor implements AutoCloseable {
-    static final GrpcConfig CONFIG =
-            new GrpcConfig(1 << 20, 100, 1_000, Duration.ofSeconds(2), Duration.ofSeconds(10), 1_000, 10_000);
+    static final GrpcConfig CONFIG = new GrpcConfig(
+            1 << 20,
+            100,
+            1_000,
+            Duration.ofSeconds(2),
+            Duration.ofSeconds(10),
+            1_000,
+            10_000,
+            GrpcConfig.USUAL_CALL_BYTES);
     static final WatchConfig WATCH = new WatchConfig(5, 8, 64);
 
     public final FakeStore store = new FakeStore();

@@ -140,7 +140,7 @@ final class Bench implements EntryLog, Replica {
                 .map(name -> new RequestedLock(new LockName(name), HoldTerms.PLAIN))
                 .toList();
         return new Command.AcquireAll(
-                new LeaseOwner.OneShot(owner), wants, request(), ttl.toNanos(), wait.toNanos(), "");
+                new LeaseOwner.OneShot(owner), wants, request(), ttl.toNanos(), wait.toNanos(), "", false, "");
     }
 
     Command.Release release(String name, String owner) {

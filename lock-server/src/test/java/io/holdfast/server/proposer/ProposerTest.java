@@ -124,7 +124,7 @@ class ProposerTest {
     void a_command_of_a_higher_feature_level_is_not_proposed_before_the_level_is_raised() {
         Command.Acquire plain = bench.acquire("a", "A", TTL, NO_WAIT);
         Command shared = new Command.Acquire(
-                plain.owner(), plain.name(), plain.request(), plain.ttlNanos(), 0, "", HoldTerms.SHARED, false);
+                plain.owner(), plain.name(), plain.request(), plain.ttlNanos(), 0, "", HoldTerms.SHARED, false, "");
         assertThat(bench.submit(shared).join().value()).isEqualTo(new Outcome.FeatureLevelTooLow(2, 1));
         bench.settle();
         assertThat(bench.log).isEmpty();
@@ -194,7 +194,8 @@ class ProposerTest {
                 0,
                 "",
                 new HoldTerms(HoldMode.EXCLUSIVE, "", TTL.toNanos()),
-                false));
+                false,
+                ""));
         bench.settle();
         bench.commit();
         bench.pass(Duration.ofMillis(900));

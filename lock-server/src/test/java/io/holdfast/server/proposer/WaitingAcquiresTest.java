@@ -33,7 +33,8 @@ class WaitingAcquiresTest {
                     1,
                     "",
                     HoldTerms.PLAIN,
-                    false);
+                    false,
+                    "");
             answers.add(new CompletableFuture<>());
             waiting.add(
                     new PendingOperation.Write(acquire, 200_000, Duration.ofHours(1), "client", answers.getLast()),

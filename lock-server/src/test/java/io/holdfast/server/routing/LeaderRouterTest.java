@@ -36,10 +36,17 @@ import org.junit.jupiter.api.Test;
 
 /** Doors of several nodes, and how a request finds the leader through any of them. */
 class LeaderRouterTest {
-    private static final GrpcConfig PATIENT =
-            new GrpcConfig(1 << 20, 100, 1_000, Duration.ofSeconds(20), Duration.ofSeconds(20), 1_000, 10_000);
-    private static final GrpcConfig IMPATIENT =
-            new GrpcConfig(1 << 20, 100, 1_000, Duration.ZERO, Duration.ofSeconds(20), 1_000, 10_000);
+    private static final GrpcConfig PATIENT = new GrpcConfig(
+            1 << 20,
+            100,
+            1_000,
+            Duration.ofSeconds(20),
+            Duration.ofSeconds(20),
+            1_000,
+            10_000,
+            GrpcConfig.USUAL_CALL_BYTES);
+    private static final GrpcConfig IMPATIENT = new GrpcConfig(
+            1 << 20, 100, 1_000, Duration.ZERO, Duration.ofSeconds(20), 1_000, 10_000, GrpcConfig.USUAL_CALL_BYTES);
 
     private final List<TestDoor> doors = new ArrayList<>();
     private TestDoor leader;

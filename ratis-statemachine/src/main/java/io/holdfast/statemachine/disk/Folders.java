@@ -70,4 +70,13 @@ public final class Folders {
             Files.delete(path);
         }
     }
+
+    /** {@return this folder if it exists, or else the nearest one above it that does} */
+    public static Path existing(Path folder) {
+        Path found = folder.toAbsolutePath();
+        while (Files.notExists(found) && found.getParent() != null) {
+            found = found.getParent();
+        }
+        return found;
+    }
 }

@@ -116,7 +116,8 @@ class EntryCodecProperties {
                                 labels,
                                 terms(),
                                 Arbitraries.of(true, false))
-                        .as(Command.Acquire::new),
+                        .as((owner, name, request, ttl, wait, label, terms, allowsDeadlock) ->
+                                new Command.Acquire(owner, name, request, ttl, wait, label, terms, allowsDeadlock, "")),
                 Combinators.combine(owners(), names(), requests()).as(Command.GiveUp::new),
                 Combinators.combine(
                                 owners(),

@@ -82,7 +82,8 @@ class ImageCodecProperties {
                         memories,
                         Combinators.combine(times(), times(), times(), times(), times())
                                 .as(StoreImage.Events::new))
-                .as(StoreImage::new);
+                .as((index, clock, token, sequence, level, finished, ended, events) ->
+                        new StoreImage(index, clock, token, sequence, level, finished, ended, events, Map.of()));
         Arbitrary<Map<Limit, Integer>> limits = Arbitraries.maps(
                 Arbitraries.of(Limit.class), Arbitraries.integers().between(0, Bounds.MAX_SET));
         return Combinators.combine(withoutLimits, limits)

@@ -75,11 +75,11 @@ final class SampleEntries {
     private static Map<String, Command> commandsOfFormat2() {
         Map<String, Command> commands = new TreeMap<>();
         commands.put("raise-to-1", raise(1));
-        commands.put("open-session-namespace", new Command.OpenSession(SESSION, 0, 10 * SECOND, "", "", "orders"));
+        commands.put("open-session-namespace", new Command.OpenSession(SESSION, 0, 10 * SECOND, "", "", "orders", ""));
         commands.put("raise-to-2", raise(2));
         commands.put(
                 "acquire-shared",
-                new Command.Acquire(OWNER, NAME, IDENTIFIED, 10 * SECOND, 0, "", HoldTerms.SHARED, false));
+                new Command.Acquire(OWNER, NAME, IDENTIFIED, 10 * SECOND, 0, "", HoldTerms.SHARED, false, ""));
         commands.put(
                 "acquire-permits",
                 new Command.Acquire(
@@ -90,7 +90,8 @@ final class SampleEntries {
                         30 * SECOND,
                         "",
                         new HoldTerms(new HoldMode.Permits(2, Bounds.MAX_CAPACITY)),
-                        false));
+                        false,
+                        ""));
         List<LockName> names = List.of(NAME, new LockName("orders/43"));
         commands.put(
                 "acquire-all",
@@ -102,7 +103,9 @@ final class SampleEntries {
                         IDENTIFIED,
                         10 * SECOND,
                         Bounds.WAIT_FOREVER,
-                        "host-3"));
+                        "host-3",
+                        false,
+                        ""));
         commands.put(
                 "acquire-value-delay",
                 new Command.Acquire(
@@ -113,7 +116,8 @@ final class SampleEntries {
                         0,
                         "",
                         new HoldTerms(HoldMode.EXCLUSIVE, "host-3:80\n", 15 * SECOND),
-                        false));
+                        false,
+                        ""));
         commands.put("proclaim", new Command.Proclaim(OWNER, NAME, IDENTIFIED, Optional.empty(), "host-4:80"));
         commands.put("give-up-all", new Command.GiveUpAll(new LeaseOwner.OfSession(SESSION), names, NUMBERED));
         commands.put(
@@ -143,14 +147,15 @@ final class SampleEntries {
                 new RequestedLock(new LockName("orders/43"), HoldTerms.SHARED));
         return Map.of(
                 "acquire-allowing-deadlock",
-                new Command.Acquire(owner, NAME, NUMBERED, 0, 30 * SECOND, "", HoldTerms.PLAIN, true),
+                new Command.Acquire(owner, NAME, NUMBERED, 0, 30 * SECOND, "", HoldTerms.PLAIN, true, ""),
                 "acquire-all-allowing-deadlock",
-                new Command.AcquireAll(owner, wants, NUMBERED, 0, 30 * SECOND, "", true));
+                new Command.AcquireAll(owner, wants, NUMBERED, 0, 30 * SECOND, "", true, ""));
     }
 
     private static Map<String, Command> limitsAndSessions() {
         Map<String, Command> commands = new TreeMap<>();
-        commands.put("open-session-metadata", new Command.OpenSession(SESSION, 0, 10 * SECOND, "", "{\"a\":\n1}", ""));
+        commands.put(
+                "open-session-metadata", new Command.OpenSession(SESSION, 0, 10 * SECOND, "", "{\"a\":\n1}", "", ""));
         commands.putAll(setLimits(2));
         return commands;
     }

@@ -54,7 +54,8 @@ final class SampleImages {
             1,
             new StoreImage.Memory(12, -1),
             new StoreImage.Memory(4, 5),
-            StoreImage.Events.NONE);
+            StoreImage.Events.NONE,
+            Map.of());
 
     static final StoreImage STORE_OF_LEVEL_2 = new StoreImage(
             1L << 34,
@@ -64,7 +65,8 @@ final class SampleImages {
             2,
             new StoreImage.Memory(12, -1),
             new StoreImage.Memory(4, 5),
-            new StoreImage.Events(300, 200, 16 * SECOND));
+            new StoreImage.Events(300, 200, 16 * SECOND),
+            Map.of());
 
     static final StoreImage STORE_OF_LEVEL_3 = new StoreImage(
             1L << 34,
@@ -74,7 +76,8 @@ final class SampleImages {
             3,
             new StoreImage.Memory(12, -1),
             new StoreImage.Memory(4, 5),
-            new StoreImage.Events(300, 200, 16 * SECOND, 1_797_638_400_123L, 1_797_552_000_000L));
+            new StoreImage.Events(300, 200, 16 * SECOND, 1_797_638_400_123L, 1_797_552_000_000L),
+            Map.of());
 
     static final StoreImage STORE_WITH_LIMITS = new StoreImage(
             1L << 34,
@@ -92,11 +95,24 @@ final class SampleImages {
     /** {@return the records by their key in the test resources} */
     static Map<String, Image> all() {
         Map<String, Image> images = new TreeMap<>();
-        images.put("session", new Image.OfSession(SESSION, 7, 30 * SECOND, 10 * SECOND, "host-3", 0, List.of()));
-        images.put("session-answers", new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers()));
+        images.put(
+                "session",
+                new Image.OfSession(SESSION, 7, 30 * SECOND, 10 * SECOND, "host-3", 0, List.of(), "", "", ""));
+        images.put(
+                "session-answers",
+                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(), "", "", ""));
         images.put(
                 "lock-by-one-shot",
-                new Image.OfLock(NAME, BY_ONE, new FencingToken(65_536), 1, 0, List.of(IDENTIFIED)));
+                new Image.OfLock(
+                        NAME,
+                        BY_ONE,
+                        new FencingToken(65_536),
+                        1,
+                        0,
+                        List.of(IDENTIFIED),
+                        HoldTerms.PLAIN,
+                        List.of(),
+                        Optional.empty()));
         images.put(
                 "lock-by-session-unicode",
                 new Image.OfLock(
@@ -105,14 +121,34 @@ final class SampleImages {
                         new FencingToken(Long.MAX_VALUE),
                         Long.MAX_VALUE,
                         17 * SECOND,
-                        List.of(NUMBERED, IDENTIFIED)));
+                        List.of(NUMBERED, IDENTIFIED),
+                        HoldTerms.PLAIN,
+                        List.of(),
+                        Optional.empty()));
         images.put(
                 "waiter-by-one-shot",
-                new Image.OfWaiter(NAME, 12, BY_ONE, 3, 16 * SECOND, Bounds.WAIT_FOREVER, List.of(IDENTIFIED)));
+                new Image.OfWaiter(
+                        NAME,
+                        12,
+                        BY_ONE,
+                        3,
+                        16 * SECOND,
+                        Bounds.WAIT_FOREVER,
+                        List.of(IDENTIFIED),
+                        HoldTerms.PLAIN,
+                        List.of()));
         images.put(
                 "waiter-by-session",
                 new Image.OfWaiter(
-                        NAME, Long.MAX_VALUE, BY_SESSION, 3, 16 * SECOND, 46 * SECOND, List.of(NUMBERED, IDENTIFIED)));
+                        NAME,
+                        Long.MAX_VALUE,
+                        BY_SESSION,
+                        3,
+                        16 * SECOND,
+                        46 * SECOND,
+                        List.of(NUMBERED, IDENTIFIED),
+                        HoldTerms.PLAIN,
+                        List.of()));
         images.put(
                 "finished",
                 new Image.OfFinished(
@@ -159,7 +195,9 @@ final class SampleImages {
                         3,
                         0,
                         Bounds.WAIT_FOREVER,
-                        List.of(IDENTIFIED)));
+                        List.of(IDENTIFIED),
+                        HoldTerms.PLAIN,
+                        List.of()));
         images.put(
                 "lock-by-key-of-principal",
                 byKey(new OwnerImage.OfKey("redis", new LeaseOwner.OneShot("redis:u"), 11, 0, 0, "", "shop")));
@@ -167,7 +205,8 @@ final class SampleImages {
     }
 
     private static Image byKey(OwnerImage key) {
-        return new Image.OfLock(NAME, key, new FencingToken(65_536), 1, 0, List.of());
+        return new Image.OfLock(
+                NAME, key, new FencingToken(65_536), 1, 0, List.of(), HoldTerms.PLAIN, List.of(), Optional.empty());
     }
 
     private static Map<String, Image> ofLevel2() {
@@ -269,25 +308,26 @@ final class SampleImages {
         Map<String, Image> images = new TreeMap<>();
         images.put(
                 "session-answers-of-level-2",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(ANSWERS_OF_LEVEL_1, 11)));
+                new Image.OfSession(
+                        SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(ANSWERS_OF_LEVEL_1, 11), "", "", ""));
         images.put(
                 "session-answers-of-semaphores",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(11, 14)));
+                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(11, 14), "", "", ""));
         images.put(
                 "session-answers-of-elections",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(15, 16)));
+                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(15, 16), "", "", ""));
         images.put(
                 "session-answers-of-transfers",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(16, 22)));
+                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(16, 22), "", "", ""));
         images.put(
                 "session-answers-of-deadlocks",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(22, 23)));
+                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(22, 23), "", "", ""));
         images.put(
                 "session-answers-of-limits",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(23, 24)));
+                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(23, 24), "", "", ""));
         images.put(
                 "session-answers-of-sets",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(14, 15)));
+                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(14, 15), "", "", ""));
         return images;
     }
 

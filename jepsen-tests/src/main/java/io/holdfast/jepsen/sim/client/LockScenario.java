@@ -74,8 +74,11 @@ final class LockScenario {
                         tag,
                         ttlNanos,
                         wait,
-                        SET_LABEL + client.name())
-                : new Command.Acquire(owner, first.name(), tag, ttlNanos, wait, client.name(), first.terms(), false);
+                        SET_LABEL + client.name(),
+                        false,
+                        "")
+                : new Command.Acquire(
+                        owner, first.name(), tag, ttlNanos, wait, client.name(), first.terms(), false, "");
         Command.Once giveUp =
                 isSet ? new Command.GiveUpAll(owner, names(), tag) : new Command.GiveUp(owner, first.name(), tag);
         List<Long> calls = wanted.stream()

@@ -85,7 +85,7 @@ final class SessionScenario {
                         client,
                         List.of(call),
                         new Command.Acquire(
-                                owner, request.name(), tag, ttlNanos, wait, client.name(), request.terms(), false),
+                                owner, request.name(), tag, ttlNanos, wait, client.name(), request.terms(), false, ""),
                         new Command.GiveUp(owner, request.name(), tag),
                         (token, its) -> {
                             if (lease.isValid()) {

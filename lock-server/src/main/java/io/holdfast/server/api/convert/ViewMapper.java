@@ -11,6 +11,7 @@ import io.holdfast.core.view.LockView;
 import io.holdfast.core.view.RevocationNoticeView;
 import io.holdfast.core.view.SessionView;
 import io.holdfast.core.view.WaiterView;
+import io.holdfast.server.access.AccessTokens;
 import io.holdfast.v1.Hold;
 import io.holdfast.v1.Lock;
 import io.holdfast.v1.Notice;
@@ -19,8 +20,6 @@ import io.holdfast.v1.Terms;
 import io.holdfast.v1.WaitEdge;
 import io.holdfast.v1.Waiter;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -154,13 +153,7 @@ public final class ViewMapper {
 
     /** {@return a name of the session that does not reveal its id} */
     static String handle(SessionId session) {
-        try {
-            byte[] hash =
-                    MessageDigest.getInstance("SHA-256").digest(id(session).toByteArray());
-            return HexFormat.of().formatHex(hash, 0, HANDLE_BYTES);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
+        return HexFormat.of().formatHex(AccessTokens.digest(id(session).toByteArray()), 0, HANDLE_BYTES);
     }
 
     public static ByteString id(SessionId session) {

@@ -75,7 +75,8 @@ class ResponseMapperTest {
     @Test
     void an_acquire_is_granted_or_waits_or_is_refused_or_is_over() {
         assertThat(acquire(new Outcome.Granted(HOLD)).getGranted()).isEqualTo(SHOWN);
-        assertThat(acquire(new Outcome.Queued(HOLD)).getWaiting().getHolder()).isEqualTo(SHOWN);
+        assertThat(acquire(new Outcome.Queued(Optional.of(HOLD))).getWaiting().getHolder())
+                .isEqualTo(SHOWN);
         assertThat(acquire(new Outcome.Held(Optional.of(HOLD))).getNotGranted())
                 .isEqualTo(NotGranted.newBuilder()
                         .setReason(NotGranted.Reason.HELD)
