@@ -13,10 +13,9 @@
 
   <properties>
     <package.name>holdfast-${project.version}</package.name>
-    <!-- All tests of this module run whenever it is built. -->
+    <!-- This module is not part of the quick tier, so CI runs its quick tests with the others. -->
     <tests.chosen/>
     <unit.tests.chosen/>
-    <tests.left.out/>
     <test.classes.at.once>1</test.classes.at.once>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>

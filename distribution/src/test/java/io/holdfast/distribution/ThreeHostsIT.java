@@ -33,6 +33,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three nodes from the Debian package, each in a network namespace with its own address, with TLS on all ports and
  * permissions.
  */
+@Tag("nightly") // each run tries the packages, and TLS with permissions, on one host
 class ThreeHostsIT {
     private static final Duration START = Duration.ofMinutes(2);
     private static final int CLIENTS = 4;

@@ -33,7 +33,8 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class DeadlockHistoriesTest {
-    private static final long HISTORIES = Long.getLong("holdfast.deadlock.histories", 10_000);
+    private static final long HISTORIES =
+            Long.getLong("holdfast.deadlock.histories", Boolean.getBoolean("holdfast.nightly") ? 10_000 : 3_000);
     private static final int SESSIONS = 5;
     private static final int LOCKS = 4;
 

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Adds and removes members while clients use the cluster. */
 @Tag("faults")
+@Tag("nightly") // FaultRunIT and OperatorProceduresIT change members in each run
 class MembershipIT {
     private static final int CLIENTS = 8;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
