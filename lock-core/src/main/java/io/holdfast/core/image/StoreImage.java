@@ -31,8 +31,8 @@ public record StoreImage(
         Events events,
         Map<Limit, Integer> limits) {
     /** The record of a new store. */
-    public static final StoreImage NEW =
-            new StoreImage(0, 0, 0, 0, 1, new Memory(0, -1), new Memory(0, -1), Events.NONE, Map.of());
+    public static final StoreImage NEW = new StoreImage(
+            0, 0, 0, 0, 1, new Memory(0, -1), new Memory(0, -1), Events.NONE, new EnumMap<>(Limit.class));
 
     /** Refuses numbers out of range. */
     public StoreImage {

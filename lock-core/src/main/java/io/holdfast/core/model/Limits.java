@@ -27,7 +27,7 @@ public record Limits(
         long eventBytes) {
     /** The limits of a new store. */
     public static final Limits DEFAULT =
-            new Limits(Map.of(), 1_024, 262_144, 60_000_000_000L, 4_096, 65_536, 64L << 20);
+            new Limits(new EnumMap<>(Limit.class), 1_024, 262_144, 60_000_000_000L, 4_096, 65_536, 64L << 20);
 
     /** Copies the map. Refuses values out of range. */
     public Limits {
