@@ -148,13 +148,15 @@ class SecurityIT {
         HttpClient stranger = httpClient(trusting);
         HttpClient known = httpClient(trusting.keyManager(workerCertificate.toFile(), workerKey.toFile()));
 
-        assertThatThrownBy(() -> stranger.send(request.build(), BodyHandlers.ofString()))
-                .isInstanceOf(IOException.class);
         assertThat(known.send(request.build(), BodyHandlers.ofString()).statusCode())
                 .isEqualTo(401);
         HttpRequest withToken =
                 request.header("Authorization", "Bearer " + TOKEN).build();
         assertThat(known.send(withToken, BodyHandlers.ofString()).body()).contains("\"locks\":[");
+        assertThat(stranger.send(withToken, BodyHandlers.ofString()).body()).contains("CERTIFICATE_REQUIRED");
+        HttpRequest probe =
+                HttpRequest.newBuilder(URI.create("https://" + http + "/livez")).build();
+        assertThat(stranger.send(probe, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
     }
 
     @Test

@@ -12,8 +12,10 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.http.StaticFiles.StaticFile;
+import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.PortCounts;
+import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.WatchRequest;
@@ -63,6 +65,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,6 +83,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     /** How long a request can wait for a lock or for events after the client has closed its sending side. */
     private static final int HALF_CLOSED_MILLIS = 500;
+
+    private static final ProblemDetails NO_CERTIFICATE = ProblemDetails.refusal(
+            HttpResponseStatus.FORBIDDEN,
+            "CERTIFICATE_REQUIRED",
+            "this node requires a client certificate, and the connection has none; use curl with --cert and --key, or"
+                    + " import the certificate into the browser");
 
     private final HttpSite site;
     private final Duration timeout;
@@ -146,6 +155,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     void partArrived(int bytes) {
         partBytes += bytes;
         hold(bytes);
+        // The requests that need no certificate have no body. Such a client must not use up the memory for bodies.
+        if (partBytes > HttpDoor.MAX_LINE_BYTES + HttpDoor.MAX_HEADER_BYTES && lacksCertificate()) {
+            refuseAndClose(NO_CERTIFICATE);
+        }
         startTimeout();
     }
 
@@ -241,21 +254,20 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         } else {
             isBusy = true;
             hasLastRequest = !HttpUtil.isKeepAlive(request);
-            answer(client, request);
+            answer(request);
         }
     }
 
-    private void answer(ChannelHandlerContext client, FullHttpRequest request) {
+    private void answer(FullHttpRequest request) {
         isHead = request.method().equals(HttpMethod.HEAD);
         canBeChunked = !request.protocolVersion().equals(HttpVersion.HTTP_1_0);
         try {
-            InetAddress local = ((InetSocketAddress) client.channel().localAddress()).getAddress();
-            Optional<ProblemDetails> refusal = BrowserGuard.checkHost(request, local);
+            QueryStringDecoder uri = new QueryStringDecoder(request.uri());
+            Optional<ProblemDetails> refusal = checkClient(request, uri.rawPath());
             if (refusal.isPresent()) {
                 respond(refusal.get());
                 return;
             }
-            QueryStringDecoder uri = new QueryStringDecoder(request.uri());
             HttpRoute route = HttpRoute.BY_PATH.get(uri.rawPath());
             if (route == null) {
                 page(request, uri.rawPath());
@@ -264,6 +276,35 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             }
         } catch (RuntimeException e) {
             respond(problem(e, request.uri()));
+        }
+    }
+
+    /** Decides whether this client may ask for a path at all. Access tokens and permissions are checked later. */
+    private Optional<ProblemDetails> checkClient(FullHttpRequest request, String path) {
+        // Probes and proxies have no certificate, and use any name of this machine.
+        if (StatusPages.isHealth(path)) {
+            return Optional.empty();
+        }
+        if (lacksCertificate() && site.files().find(path).isEmpty()) {
+            return Optional.of(NO_CERTIFICATE);
+        }
+        InetAddress local = ((InetSocketAddress) client().channel().localAddress()).getAddress();
+        return BrowserGuard.checkHost(request, local);
+    }
+
+    /** {@return whether the node requires client certificates, and the handshake has not verified one} */
+    private boolean lacksCertificate() {
+        if (site.security()
+                .certificates()
+                .filter(NodeCertificates::requiresClientCertificates)
+                .isEmpty()) {
+            return false;
+        }
+        SSLSession tls = tls(client().channel());
+        try {
+            return tls == null || tls.getPeerCertificates().length == 0;
+        } catch (SSLPeerUnverifiedException e) {
+            return true;
         }
     }
 
@@ -582,7 +623,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         run(() -> {
             try {
                 if (client().channel().isActive()) {
-                    answer(client(), request);
+                    answer(request);
                 }
             } finally {
                 request.release();

@@ -142,7 +142,7 @@ public final class HttpDoor implements AutoCloseable {
         ChannelPipeline handlers = client.pipeline();
         site.security()
                 .certificates()
-                .map(certificates -> certificates.serverContext().newHandler(client.alloc()))
+                .map(certificates -> certificates.httpServerContext().newHandler(client.alloc()))
                 .ifPresent(handlers::addLast);
         handlers.addLast(new IdleStateHandler(0, 0, IDLE_SECONDS))
                 .addLast(new WriteTimeoutHandler(READ_SECONDS))

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -44,6 +45,11 @@ public final class StatusPages {
     public StatusPages(NodeMetrics metrics, Supplier<Health> health) {
         this.metrics = metrics;
         this.health = health;
+    }
+
+    /** {@return whether a path is one of those that show the health} */
+    public static boolean isHealth(String path) {
+        return List.of("/readyz", "/healthz", "/health", "/livez").contains(path);
     }
 
     /** {@return the page with this path, if there is one} */

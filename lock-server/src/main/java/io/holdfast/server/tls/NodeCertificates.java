@@ -61,6 +61,7 @@ public final class NodeCertificates {
     private final AdvancedTlsX509TrustManager clients = trust(Verification.CERTIFICATE_ONLY_VERIFICATION);
 
     private final SslContext serverContext;
+    private final SslContext httpServerContext;
     private final SslContext grpcServerContext;
     private final SslContext grpcClientContext;
 
@@ -76,9 +77,12 @@ public final class NodeCertificates {
         this.config = config;
         this.used = read();
         use(used);
-        this.serverContext = server().sslProvider(SslProvider.JDK).build();
-        this.grpcServerContext =
-                GrpcSslContexts.configure(server(), SslProvider.JDK).build();
+        this.serverContext =
+                server(ClientAuth.REQUIRE).sslProvider(SslProvider.JDK).build();
+        this.httpServerContext =
+                server(ClientAuth.OPTIONAL).sslProvider(SslProvider.JDK).build();
+        this.grpcServerContext = GrpcSslContexts.configure(server(ClientAuth.REQUIRE), SslProvider.JDK)
+                .build();
         this.grpcClientContext = GrpcSslContexts.configure(
                         SslContextBuilder.forClient().keyManager(key).trustManager(nodes), SslProvider.JDK)
                 .build();
@@ -237,14 +241,25 @@ public final class NodeCertificates {
         return problems;
     }
 
-    private SslContextBuilder server() {
-        SslContextBuilder server = SslContextBuilder.forServer(key).sessionTimeout(SESSION_SECONDS);
-        return config.get(ConfigKeys.TLS_CLIENT_CA).isEmpty()
-                ? server
-                : server.trustManager(clients).clientAuth(ClientAuth.REQUIRE);
+    /** {@return whether clients must show a certificate} */
+    public boolean requiresClientCertificates() {
+        return config.get(ConfigKeys.TLS_CLIENT_CA).isPresent();
     }
 
-    /** {@return TLS for the ports for HTTP and Redis clients} */
+    private SslContextBuilder server(ClientAuth clientAuth) {
+        SslContextBuilder server = SslContextBuilder.forServer(key).sessionTimeout(SESSION_SECONDS);
+        return requiresClientCertificates() ? server.trustManager(clients).clientAuth(clientAuth) : server;
+    }
+
+    /**
+     * {@return TLS for the HTTP port} It verifies the certificate of a client, but also accepts a client without one,
+     * because health probes have none. The port must check {@link #requiresClientCertificates} for each request.
+     */
+    public SslContext httpServerContext() {
+        return httpServerContext;
+    }
+
+    /** {@return TLS for the ports of other protocols, such as Redis} */
     public SslContext serverContext() {
         return serverContext;
     }

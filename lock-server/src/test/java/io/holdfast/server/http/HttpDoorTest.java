@@ -333,7 +333,10 @@ class HttpDoorTest {
     })
     void a_name_that_another_site_can_point_to_this_machine_is_refused(String host, int status) throws IOException {
         assertThat(get("/v1/locks", "Host: " + host)).startsWith("HTTP/1.1 " + status);
-        assertThat(get("/livez", "Host: " + host)).startsWith("HTTP/1.1 " + status);
+        assertThat(get("/metrics", "Host: " + host)).startsWith("HTTP/1.1 " + status);
+        assertThat(get("/livez", "Host: " + host))
+                .as("the health is for any name")
+                .startsWith("HTTP/1.1 200");
     }
 
     @Test
