@@ -176,7 +176,7 @@ tls:
   # is set, clients must use TLS.
   # Default: none. Allowed: a PEM file, or none.
   certificate: none
-  # Its private key in PKCS #8, readable by the node only.
+  # Its private key (PKCS #8, PKCS #1 or SEC 1, without a password), readable by the node only.
   # Default: none. Allowed: a PEM file, or none.
   key: none
   # The authority that signed the certificates of the other members. Without it, those of the JDK are used.

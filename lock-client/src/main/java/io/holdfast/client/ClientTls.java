@@ -2,8 +2,16 @@ package io.holdfast.client;
 
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
+import io.holdfast.protocol.PrivateKeys;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.Base64;
 import java.util.Optional;
 
 /**
@@ -11,7 +19,7 @@ import java.util.Optional;
  *
  * @param ca the authority that signs the certificates of the nodes; empty for the authorities that the JVM trusts
  * @param certificate the client's own certificate, if the nodes require one
- * @param key the private key of that certificate, in PKCS #8
+ * @param key the private key of that certificate, in PKCS #8, PKCS #1 or SEC 1, without a password
  */
 public record ClientTls(Optional<Path> ca, Optional<Path> certificate, Optional<Path> key) {
     /** Trusts the authorities that the JVM trusts. */
@@ -51,11 +59,30 @@ public record ClientTls(Optional<Path> ca, Optional<Path> certificate, Optional<
                 credentials.trustManager(ca.get().toFile());
             }
             if (certificate.isPresent() && key.isPresent()) {
-                credentials.keyManager(certificate.get().toFile(), key.get().toFile());
+                credentials.keyManager(
+                        new ByteArrayInputStream(Files.readAllBytes(certificate.get())), inPkcs8(key.get()));
             }
         } catch (IOException e) {
-            throw new HoldfastException.InvalidArgument("tls", "cannot read a TLS file: " + e.getMessage());
+            throw new HoldfastException.InvalidArgument(
+                    "tls",
+                    "cannot read a TLS file: "
+                            + (e instanceof NoSuchFileException
+                                    ? e.getMessage() + " (No such file or directory)"
+                                    : e.getMessage()));
         }
         return credentials.build();
+    }
+
+    /** {@return a key in the only form that gRPC reads} */
+    private static InputStream inPkcs8(Path file) throws IOException {
+        try {
+            String base64 = Base64.getEncoder()
+                    .encodeToString(PrivateKeys.read(Files.readAllBytes(file)).getEncoded());
+            return new ByteArrayInputStream(("-----BEGIN PRIVATE KEY-----\n" + base64 + "\n-----END PRIVATE KEY-----\n")
+                    .getBytes(StandardCharsets.US_ASCII));
+        } catch (GeneralSecurityException e) {
+            throw new HoldfastException.InvalidArgument(
+                    "tls.key", "cannot use the private key in " + file + ": " + e.getMessage());
+        }
     }
 }

@@ -1,13 +1,18 @@
 package io.holdfast.cli.cluster;
 
 import io.holdfast.cli.output.CommandFailure;
+import io.holdfast.cli.output.Printer;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.tls.CertificateAuthority;
+import io.holdfast.server.tls.CertificateRenewal;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,5 +75,70 @@ final class CertificateFiles {
         } catch (IOException e) {
             throw CommandFailure.usage("dir", "cannot make the certificates in " + folder + ": " + e.getMessage());
         }
+    }
+
+    /**
+     * Renews certificates with the authority in their folder. Changes no file unless all can be signed.
+     *
+     * @param names the names of the certificates; empty for all that the authority has signed
+     * @return the files that were replaced, and when each certificate expires now
+     */
+    static Map<Path, Instant> renew(Path folder, List<String> names) {
+        Path authority = folder.resolve("ca.pem");
+        Path key = folder.resolve("ca.key");
+        List<Path> named =
+                names.stream().map(name -> folder.resolve(name + ".pem")).toList();
+        for (Path file :
+                Stream.concat(Stream.of(authority, key), named.stream()).toList()) {
+            if (!Files.exists(file)) {
+                throw CommandFailure.usage(
+                        "dir",
+                        file
+                                + " does not exist, so nothing was renewed: name the folder with the authority and the certificates with --dir");
+            }
+        }
+        try (Stream<Path> all = Files.list(folder)) {
+            CertificateRenewal renewal = new CertificateRenewal(authority, key);
+            List<Path> files = named.isEmpty()
+                    ? all.filter(file -> file.toString().endsWith(".pem") && !file.equals(authority))
+                            .sorted()
+                            .toList()
+                    : named;
+            Map<Path, CertificateRenewal.Renewed> renewed = new LinkedHashMap<>();
+            for (Path file : files) {
+                renewal.renew(file, Instant.now()).ifPresent(it -> renewed.put(file, it));
+                if (!renewed.containsKey(file)) {
+                    String problem = file + " is not a certificate that " + authority + " has signed";
+                    if (!named.isEmpty()) {
+                        throw CommandFailure.usage("hosts", problem + ", so nothing was renewed");
+                    }
+                    Printer.note("not renewed: " + problem);
+                }
+            }
+            if (renewed.isEmpty()) {
+                throw CommandFailure.usage(
+                        "dir", folder + " contains no certificate that " + authority + " has signed");
+            }
+            Map<Path, Instant> expiries = new LinkedHashMap<>();
+            for (Map.Entry<Path, CertificateRenewal.Renewed> entry : renewed.entrySet()) {
+                replace(entry.getKey().toRealPath(), entry.getValue().text());
+                expiries.put(entry.getKey(), entry.getValue().expires());
+            }
+            if (expiries.containsValue(renewal.authorityExpires())) {
+                Printer.note(
+                        "the certificates expire with their authority, in less than a year; docs/tls.md shows how to change it");
+            }
+            return expiries;
+        } catch (IOException e) {
+            throw CommandFailure.usage("dir", "cannot renew the certificates in " + folder + ": " + e.getMessage());
+        }
+    }
+
+    /** Replaces a file in one step, because a running node may read it. Keeps its owner and its mode. */
+    private static void replace(Path file, String text) throws IOException {
+        Path draft = file.resolveSibling("." + file.getFileName() + ".new");
+        Files.copy(file, draft, StandardCopyOption.COPY_ATTRIBUTES, StandardCopyOption.REPLACE_EXISTING);
+        Files.writeString(draft, text, StandardCharsets.ISO_8859_1);
+        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 }

@@ -22,17 +22,18 @@ import picocli.CommandLine.Parameters;
 /** {@code holdfast certs}. */
 @Command(
         name = "certs",
-        description = "Makes TLS certificates for nodes and clients.",
+        description = "Makes or renews TLS certificates for nodes and clients.",
         footer = {
             "",
             "Makes an authority (ca.pem, ca.key), a certificate for each node, and one for clients, and prints how to"
-                    + " use them. Never overwrites a file. If the folder contains an authority, it signs the new"
+                    + " use them. Overwrites no file, except with --renew. If the folder contains an authority, it signs the new"
                     + " certificates, which are valid for a year.",
             "",
             "Examples:",
             "  holdfast certs lock-1 lock-2 lock-3,10.0.0.3",
             "  holdfast certs --config /etc/holdfast/node.yaml",
-            "  holdfast certs --client shop"
+            "  holdfast certs --client shop",
+            "  holdfast certs --renew"
         })
 public final class CertsCommand implements Callable<ExitCode> {
     private static final String FILE_NAME = "[A-Za-z0-9][A-Za-z0-9._-]*";
@@ -59,12 +60,21 @@ public final class CertsCommand implements Callable<ExitCode> {
     @Option(names = "--dir", paramLabel = "DIR", defaultValue = "tls", description = "The folder (default: tls).")
     private Path folder = Path.of("tls");
 
+    @Option(
+            names = "--renew",
+            description =
+                    "Make the named certificates, or all in the folder, valid for a year from now. Their keys stay.")
+    private boolean isRenewing;
+
     @Mixin
     private OutputOptions output = new OutputOptions();
 
     @Override
     public ExitCode call() {
         Map<String, List<String>> nodes = nodes();
+        if (isRenewing) {
+            return renew(nodes);
+        }
         boolean isNew = Files.notExists(folder.resolve("ca.pem")) && Files.notExists(folder.resolve("ca.key"));
         List<String> names = new ArrayList<>(nodes.keySet());
         names.addAll(clients.isEmpty() && isNew ? List.of("client") : clients);
@@ -74,6 +84,30 @@ public final class CertsCommand implements Callable<ExitCode> {
         requireNewFiles(names);
         CertificateFiles.make(folder, names, nodes);
         return output.print(json(names, nodes), text(names, nodes));
+    }
+
+    private ExitCode renew(Map<String, List<String>> nodes) {
+        if (hosts.stream().anyMatch(host -> host.contains(","))) {
+            throw CommandFailure.usage(
+                    "hosts", "--renew keeps the hosts of a certificate: give only the first one, which names its file");
+        }
+        List<String> names = new ArrayList<>(nodes.keySet());
+        names.addAll(clients);
+        List<JsonObject> json = new ArrayList<>();
+        StringBuilder text = new StringBuilder();
+        CertificateFiles.renew(folder, names).forEach((file, expires) -> {
+            json.add(new JsonObject().put("certificate", file.toString()).put("expires", expires.toString()));
+            text.append("renewed ")
+                    .append(file)
+                    .append(" until ")
+                    .append(expires)
+                    .append('\n');
+        });
+        return output.print(
+                new JsonObject()
+                        .put("authority", folder.resolve("ca.pem").toString())
+                        .put("certificates", json),
+                text + "Copy each file to its host. Running nodes use it within two seconds; restart Java clients.");
     }
 
     /** {@return the names for the files of each node, with its hosts} */
@@ -102,7 +136,8 @@ public final class CertsCommand implements Callable<ExitCode> {
                 if (Files.exists(file)) {
                     throw CommandFailure.usage(
                             "dir",
-                            file + " exists, so nothing was made: delete it, or choose another folder with --dir");
+                            file
+                                    + " exists, so nothing was made: renew it with --renew, delete it, or choose another folder with --dir");
                 }
             }
         }

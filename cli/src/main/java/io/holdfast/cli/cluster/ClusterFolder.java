@@ -30,8 +30,9 @@ record ClusterFolder(Path root) {
      *
      * @param nodes the number of nodes
      * @param port the port below that of the first node
+     * @param isSecure whether it has TLS and permissions
      */
-    record Shape(int nodes, int port) {}
+    record Shape(int nodes, int port, boolean isSecure) {}
 
     /** {@return the cluster in this folder, running or not} */
     Optional<Shape> shape() {
@@ -44,7 +45,8 @@ record ClusterFolder(Path root) {
             properties.load(reader);
             return Optional.of(new Shape(
                     Integer.parseInt(properties.getProperty("nodes", "")),
-                    Integer.parseInt(properties.getProperty("port", ""))));
+                    Integer.parseInt(properties.getProperty("port", "")),
+                    Boolean.parseBoolean(properties.getProperty("secure"))));
         } catch (IOException | IllegalArgumentException e) {
             throw CommandFailure.usage("data", marker + " cannot be read: " + e.getMessage());
         }
@@ -55,7 +57,7 @@ record ClusterFolder(Path root) {
         replace(
                 MARKER,
                 "# 'holdfast up' made this folder; 'holdfast up --fresh' deletes the cluster in it.\nnodes="
-                        + shape.nodes() + "\nport=" + shape.port() + "\n");
+                        + shape.nodes() + "\nport=" + shape.port() + "\nsecure=" + shape.isSecure() + "\n");
     }
 
     /** Writes the endpoints, which other commands use by default. */
@@ -113,11 +115,11 @@ record ClusterFolder(Path root) {
         }
     }
 
-    /** Deletes the cluster: the folders of its nodes, the endpoints and the marker. */
-    void delete(Iterable<Path> nodeFolders) {
+    /** Deletes the cluster: the given files and folders, the endpoints and the marker. */
+    void delete(Iterable<Path> parts) {
         try {
-            for (Path folder : nodeFolders) {
-                TemporaryFolder.delete(folder);
+            for (Path part : parts) {
+                TemporaryFolder.delete(part);
             }
             Files.deleteIfExists(root.resolve(ENDPOINTS));
             Files.deleteIfExists(root.resolve(MARKER));

@@ -3,6 +3,7 @@ package io.holdfast.cli.cluster;
 import io.holdfast.cli.cluster.ClusterFolder.Shape;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
+import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.server.node.PortChecks;
@@ -24,7 +25,7 @@ import java.util.stream.IntStream;
  * + i for browsers and HTTP clients, and a port for each front door.
  */
 public final class LocalCluster {
-    private static final Shape DEFAULT = new Shape(3, 7400);
+    private static final Shape DEFAULT = new Shape(3, 7400, false);
     private static final int MAX_NODES = 9;
     private static final int RAFT_OFFSET = 10;
     private static final int HTTP_OFFSET = 30;
@@ -45,8 +46,10 @@ public final class LocalCluster {
      * @param started the ids of the nodes that were started; empty if all ran already
      * @param status the cluster
      * @param console the address of the console; empty if an earlier version made the cluster
+     * @param isSecure whether clients need credentials
      */
-    public record Up(String endpoints, List<String> started, ClusterStatus status, Optional<String> console) {}
+    public record Up(
+            String endpoints, List<String> started, ClusterStatus status, Optional<String> console, boolean isSecure) {}
 
     /**
      * What {@link #down} did.
@@ -72,48 +75,83 @@ public final class LocalCluster {
         return folder.root();
     }
 
+    LocalCredentials credentials() {
+        return new LocalCredentials(folder.root());
+    }
+
     /**
      * Starts the nodes that do not run, and waits for a leader.
      *
      * @param nodes how many nodes; empty for the number that the folder has, or the default
      * @param port the port below that of the first node; empty for the same
+     * @param isSecure whether the cluster must have TLS and permissions; an existing one keeps them in any case
      * @param isFresh whether to delete an existing cluster first
      * @param timeout how long to wait for a leader
      * @throws CommandFailure if the cluster cannot start. The nodes that this call has started are stopped then, unless
      *     only the leader is missing.
      */
-    public Up up(Optional<Integer> nodes, Optional<Integer> port, boolean isFresh, Duration timeout)
+    public Up up(Optional<Integer> nodes, Optional<Integer> port, boolean isSecure, boolean isFresh, Duration timeout)
             throws InterruptedException {
         return folder.locked(() -> {
             Optional<Shape> existing = folder.shape();
             if (isFresh && existing.isPresent()) {
                 List<LocalNode> old = nodes(existing.get());
                 stop(old);
-                folder.delete(old.stream().map(LocalNode::folder).toList());
+                List<Path> parts =
+                        new ArrayList<>(old.stream().map(LocalNode::folder).toList());
+                if (existing.get().isSecure()) {
+                    parts.addAll(credentials().files());
+                }
+                folder.delete(parts);
             }
-            Shape shape = shape(nodes, port);
+            Shape shape = shape(nodes, port, isSecure);
             List<LocalNode> all = nodes(shape);
             String endpoints = all.stream().map(LocalNode::endpoint).collect(Collectors.joining(","));
             Map<LocalNode, Process> started = start(shape, all, endpoints);
-            ClusterStatus status = awaitLeader(all, started, System.nanoTime() + timeout.toNanos());
-            return new Up(
-                    endpoints,
-                    started.keySet().stream().map(LocalNode::id).toList(),
-                    status,
-                    all.getFirst().console());
+            long end = System.nanoTime() + timeout.toNanos();
+            // Wait for the ports first: gRPC waits a second after a refused connection before it tries again.
+            await(end, started, () -> all.stream().allMatch(LocalNode::isListening));
+            try (HoldfastClient client = client(shape, all, timeout)) {
+                ClusterStatus status = awaitLeader(client, all.size(), started, end);
+                if (shape.isSecure()) {
+                    credentials().createPrincipals(client.admin().access(), endpoints);
+                }
+                return new Up(
+                        endpoints,
+                        started.keySet().stream().map(LocalNode::id).toList(),
+                        status,
+                        all.getFirst().console(),
+                        shape.isSecure());
+            }
         });
     }
 
+    private HoldfastClient client(Shape shape, List<LocalNode> all, Duration timeout) {
+        ClientBuilder client = HoldfastClient.builder()
+                .endpoints(all.stream().map(LocalNode::endpoint).toList());
+        if (shape.isSecure()) {
+            client.tls(credentials().administrator());
+        }
+        return timeout.isPositive() ? client.timeout(timeout).build() : client.build();
+    }
+
     /** {@return the cluster to start; options must agree with a cluster that exists} */
-    private Shape shape(Optional<Integer> nodes, Optional<Integer> port) {
+    private Shape shape(Optional<Integer> nodes, Optional<Integer> port, boolean isSecure) {
         Optional<Shape> existing = folder.shape();
         Shape usual = existing.orElse(DEFAULT);
-        Shape wanted = new Shape(nodes.orElse(usual.nodes()), port.orElse(usual.port()));
+        Shape wanted = new Shape(nodes.orElse(usual.nodes()), port.orElse(usual.port()), isSecure || usual.isSecure());
         if (wanted.nodes() < 1 || wanted.nodes() > MAX_NODES) {
             throw CommandFailure.usage("nodes", "--nodes is " + wanted.nodes() + "; it must be 1 to " + MAX_NODES);
         }
-        if (wanted.port() < 1 || wanted.port() > HIGHEST_PORT) {
-            throw CommandFailure.usage("port", "--port is " + wanted.port() + "; it must be 1 to " + HIGHEST_PORT);
+        int highest = wanted.isSecure() ? 65_535 - LocalNode.METRICS_OFFSET - MAX_NODES : HIGHEST_PORT;
+        if (wanted.port() < 1 || wanted.port() > highest) {
+            throw CommandFailure.usage("port", "--port is " + wanted.port() + "; it must be 1 to " + highest);
+        }
+        if (existing.isPresent() && wanted.isSecure() && !usual.isSecure()) {
+            throw CommandFailure.usage(
+                    "secure",
+                    "the cluster in " + folder.root() + " has no TLS and no permissions; name another folder with"
+                            + " --data, or delete that cluster with --fresh");
         }
         if (existing.isPresent() && !existing.get().equals(wanted)) {
             throw CommandFailure.usage(
@@ -131,7 +169,8 @@ public final class LocalCluster {
                         "n" + i,
                         shape.port() + i,
                         shape.port() + RAFT_OFFSET + i,
-                        shape.port() + HTTP_OFFSET + i))
+                        shape.port() + HTTP_OFFSET + i,
+                        shape.isSecure()))
                 .toList();
     }
 
@@ -148,6 +187,10 @@ public final class LocalCluster {
             });
         }
         folder.writeShape(shape);
+        if (shape.isSecure() && !credentials().hasCertificates()) {
+            messages.accept("making certificates");
+            credentials().makeCertificates(all.stream().map(LocalNode::id).toList());
+        }
         if (!missing.isEmpty()) {
             messages.accept("starting "
                     + missing.stream().map(LocalNode::id).collect(Collectors.joining(", "))
@@ -172,29 +215,24 @@ public final class LocalCluster {
         return new CommandFailure(code, code == ExitCode.USAGE ? "INVALID_ARGUMENT" : "NODE_FAILED", "", message);
     }
 
-    private ClusterStatus awaitLeader(List<LocalNode> all, Map<LocalNode, Process> started, long end)
+    private ClusterStatus awaitLeader(HoldfastClient client, int nodes, Map<LocalNode, Process> started, long end)
             throws InterruptedException {
-        // Wait for the ports first: gRPC waits a second after a refused connection before it tries again.
-        await(end, started, () -> all.stream().allMatch(LocalNode::isListening));
-        String[] endpoints = all.stream().map(LocalNode::endpoint).toArray(String[]::new);
-        try (HoldfastClient client = HoldfastClient.connect(endpoints)) {
-            while (true) {
-                ClusterStatus status = client.clusterStatus();
-                boolean isLate = System.nanoTime() - end >= 0;
-                if (status.leader().isPresent() && (isLate || isComplete(status, all.size()))) {
-                    return status;
-                }
-                if (isLate) {
-                    throw new CommandFailure(
-                            ExitCode.UNAVAILABLE,
-                            "UNAVAILABLE",
-                            "",
-                            "the nodes run, but did not elect a leader in time; see the logs in " + folder.root()
-                                    + "/n*/node.log, and stop the nodes with 'holdfast down'");
-                }
-                requireAlive(started);
-                Thread.sleep(POLL_MILLIS);
+        while (true) {
+            ClusterStatus status = client.clusterStatus();
+            boolean isLate = System.nanoTime() - end >= 0;
+            if (status.leader().isPresent() && (isLate || isComplete(status, nodes))) {
+                return status;
             }
+            if (isLate) {
+                throw new CommandFailure(
+                        ExitCode.UNAVAILABLE,
+                        "UNAVAILABLE",
+                        "",
+                        "the nodes run, but did not elect a leader in time; see the logs in " + folder.root()
+                                + "/n*/node.log, and stop the nodes with 'holdfast down'");
+            }
+            requireAlive(started);
+            Thread.sleep(POLL_MILLIS);
         }
     }
 

@@ -33,8 +33,12 @@ import java.util.stream.Stream;
  * @param clientPort the port for clients
  * @param raftPort the port for other nodes
  * @param httpPort the port for browsers and HTTP clients
+ * @param isSecure whether it uses TLS; it then has a port for metrics too
  */
-record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpPort) {
+record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpPort, boolean isSecure) {
+    /** The port for metrics is this much above the port for clients. */
+    static final int METRICS_OFFSET = 40;
+
     private static final String HOST = "127.0.0.1";
 
     /** The launcher sets it, so that these nodes run with the same options as 'holdfast server'. */
@@ -53,7 +57,7 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
     Optional<String> console() {
         try {
             return Files.readString(config()).contains("http: '" + HOST + ":" + httpPort + "'")
-                    ? Optional.of("http://" + HOST + ":" + httpPort + "/")
+                    ? Optional.of((isSecure ? "https://" : "http://") + HOST + ":" + httpPort + "/")
                     : Optional.empty();
         } catch (IOException e) {
             return Optional.empty();
@@ -122,6 +126,9 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
     private Map<String, Integer> otherPorts() {
         Map<String, Integer> ports = new LinkedHashMap<>(Map.of("http", httpPort));
         Doors.ALL.forEach(door -> ports.put(door.name(), clientPort + door.portOffset()));
+        if (isSecure) {
+            ports.put("metrics", clientPort + METRICS_OFFSET);
+        }
         return ports;
     }
 
@@ -150,7 +157,7 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
                     .toList();
             StringBuilder text = new StringBuilder(ConfigText.of("local", id, Path.of("data"), members) + "bind:\n");
             otherPorts().forEach((name, port) -> text.append("  " + name + ": '" + HOST + ":" + port + "'\n"));
-            Files.writeString(config(), text);
+            Files.writeString(config(), text + (isSecure ? LocalCredentials.configuration(id) : ""));
         }
         List<String> session = Executables.ownSession()
                 .or(() -> Executables.find("nohup").map(nohup -> List.of(nohup.toString())))

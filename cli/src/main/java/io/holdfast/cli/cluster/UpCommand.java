@@ -3,6 +3,7 @@ package io.holdfast.cli.cluster;
 import io.holdfast.cli.options.OutputOptions;
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.ExitCode;
+import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.ShellWords;
 import java.time.Duration;
@@ -20,10 +21,12 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "The nodes are real processes on 127.0.0.1 and run until 'holdfast down'. Node i has port + i for clients, port + 10 + i for replication, port + 20 + i for Redis clients and port + 30 + i for browsers and HTTP clients. Each node has a folder in DIR with config.yaml, node.log and its data.",
+            "With --secure, DIR/app.env and DIR/admin.env contain the variables for clients, and metrics are on port + 40 + i. With -o json also: principals[] (name, permissions[], envFile, env).",
             "Exit code: 0 running, 2 bad input or a port in use, 3 no leader within --timeout, 70 a node failed.",
             "",
             "Examples:",
             "  holdfast up",
+            "  holdfast up --secure && . ~/.holdfast/local/app.env",
             "  holdfast up --nodes 5 --data /tmp/five --port 7500"
         })
 public final class UpCommand implements Callable<ExitCode> {
@@ -42,6 +45,11 @@ public final class UpCommand implements Callable<ExitCode> {
             description = "The port below that of the first node (default: 7400).")
     private @Nullable Integer port;
 
+    @Option(
+            names = "--secure",
+            description = "Use TLS, client certificates and permissions, with the principals admin and app.")
+    private boolean isSecure;
+
     @Option(names = "--fresh", description = "First stop the cluster in the folder and delete its data.")
     private boolean isFresh;
 
@@ -56,7 +64,8 @@ public final class UpCommand implements Callable<ExitCode> {
     @Override
     public ExitCode call() throws InterruptedException {
         LocalCluster cluster = new LocalCluster(data.folder(), Printer::note);
-        LocalCluster.Up up = cluster.up(Optional.ofNullable(nodes), Optional.ofNullable(port), isFresh, timeout);
+        LocalCluster.Up up =
+                cluster.up(Optional.ofNullable(nodes), Optional.ofNullable(port), isSecure, isFresh, timeout);
         int size = up.status().nodes().size();
         if (up.started().isEmpty()) {
             Printer.note("the cluster runs already");
@@ -66,13 +75,19 @@ public final class UpCommand implements Callable<ExitCode> {
         if (size % 2 == 0 && !output.isJson()) {
             Printer.note(size + " nodes survive no more failures than " + (size - 1) + " nodes");
         }
+        JsonObject json =
+                ClusterCommand.json(up.status()).put("console", up.console().orElse(""));
+        String text = ClusterCommand.text(up.status())
+                + "\nendpoints  " + up.endpoints()
+                + up.console().map(it -> "\nconsole    " + it).orElse("")
+                + "\nfolder     " + cluster.root();
+        String trial = "\ntry        " + ShellWords.program() + " acquire ";
+        if (up.isSecure()) {
+            return output.print(
+                    json.put("principals", cluster.credentials().json(up.endpoints())),
+                    text + "\n\n" + cluster.credentials().text(up.endpoints()) + trial + "app/my-lock --ttl 30s");
+        }
         return output.print(
-                ClusterCommand.json(up.status()).put("console", up.console().orElse("")),
-                ClusterCommand.text(up.status())
-                        + "\nendpoints  " + up.endpoints()
-                        + up.console().map(it -> "\nconsole    " + it).orElse("")
-                        + "\nfolder     " + cluster.root()
-                        + "\ntry        " + ShellWords.program() + " acquire my-lock --ttl 30s"
-                        + (data.isDefault() ? "" : " --endpoints " + up.endpoints()));
+                json, text + trial + "my-lock --ttl 30s" + (data.isDefault() ? "" : " --endpoints " + up.endpoints()));
     }
 }

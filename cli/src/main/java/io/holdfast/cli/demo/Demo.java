@@ -92,7 +92,7 @@ final class Demo {
         for (int tries = 1; ; tries++) {
             int port = ThreadLocalRandom.current().nextInt(LOWEST_PORT, HIGHEST_PORT);
             try {
-                return cluster.up(Optional.of(NODES), Optional.of(port), true, TIMEOUT);
+                return cluster.up(Optional.of(NODES), Optional.of(port), false, true, TIMEOUT);
             } catch (CommandFailure e) {
                 if (!e.field().equals("port") || tries == MAX_TRIES) {
                     throw e;

@@ -63,7 +63,7 @@ public final class ClientOptions {
             names = "--tls-key",
             paramLabel = "FILE",
             defaultValue = "${env:HOLDFAST_TLS_KEY}",
-            description = "Private key of that certificate (PEM, PKCS #8). Default: $HOLDFAST_TLS_KEY.")
+            description = "Private key of that certificate (PEM). Default: $HOLDFAST_TLS_KEY.")
     private @Nullable Path tlsKey;
 
     @Option(
@@ -78,6 +78,13 @@ public final class ClientOptions {
         List<String> nodes = endpoints(endpoints, System.getenv("HOLDFAST_ENDPOINTS"));
         if (isLocal() && isStopped(nodes)) {
             Printer.note("the cluster on this machine does not run; start it with '" + ShellWords.program() + " up'");
+        }
+        Path variables = localEndpoints().resolveSibling("app.env");
+        if (isLocal() && tls().isEmpty() && Files.exists(variables)) {
+            throw CommandFailure.usage(
+                    "tls-ca",
+                    "the cluster on this machine needs credentials: load them with '. " + variables
+                            + "', or from admin.env in the same folder");
         }
         ClientBuilder client = HoldfastClient.builder().endpoints(nodes).timeout(timeout);
         tls().ifPresent(client::tls);

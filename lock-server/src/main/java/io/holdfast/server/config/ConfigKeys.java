@@ -178,7 +178,7 @@ public final class ConfigKeys {
             certificates. If it is set, clients must use TLS."""));
 
     public static final ConfigKey<Optional<Path>> TLS_KEY = add(optionalFile("tls.key", "a PEM file", """
-            Its private key in PKCS #8, readable by the node only."""));
+            Its private key (PKCS #8, PKCS #1 or SEC 1, without a password), readable by the node only."""));
 
     public static final ConfigKey<Optional<Path>> TLS_CA = add(optionalFile("tls.ca", "a PEM file", """
             The authority that signed the certificates of the other members. Without it, those of the JDK are used."""));

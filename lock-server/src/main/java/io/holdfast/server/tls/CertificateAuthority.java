@@ -1,5 +1,6 @@
 package io.holdfast.server.tls;
 
+import io.holdfast.protocol.PrivateKeys;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,7 +27,7 @@ public final class CertificateAuthority implements AutoCloseable {
     private static final String AUTHORITY = "ca";
     private static final String ISSUED = "issued";
     private static final int AUTHORITY_DAYS = 3_650;
-    private static final int DAYS = 365;
+    static final int DAYS = 365;
 
     private final Path folder;
     private final Path store;
@@ -71,7 +72,7 @@ public final class CertificateAuthority implements AutoCloseable {
         try {
             KeyStore keys = KeyStore.getInstance("PKCS12");
             keys.load(null, null);
-            PrivateKey privateKey = Pem.privateKey(Files.readAllBytes(key));
+            PrivateKey privateKey = PrivateKeys.read(Files.readAllBytes(key));
             X509Certificate[] chain = Pem.certificates(Files.readAllBytes(certificate));
             keys.setKeyEntry(AUTHORITY, privateKey, PASSWORD, chain);
             try (var out = Files.newOutputStream(authority.store)) {

@@ -3,6 +3,7 @@ package io.holdfast.server.tls;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
+import io.holdfast.protocol.PrivateKeys;
 import io.holdfast.server.config.ConfigKey;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.RaftEncryption;
@@ -165,20 +166,21 @@ public final class NodeCertificates {
 
     private PrivateKey privateKey(Map<ConfigKey<?>, ByteBuffer> content, X509Certificate own) throws IOException {
         String problem = "tls.key: " + config.get(ConfigKeys.TLS_KEY).orElseThrow()
-                + " contains no private key in PKCS #8 that fits " + own.getSubjectX500Principal();
+                + " contains no private key that fits " + own.getSubjectX500Principal();
         try {
-            PrivateKey found = Pem.privateKey(
+            PrivateKey found = PrivateKeys.read(
                     Objects.requireNonNull(content.get(ConfigKeys.TLS_KEY)).array());
             if (fits(found, own)) {
                 return found;
             }
         } catch (GeneralSecurityException e) {
-            throw new IOException(problem, e);
+            throw new IOException(problem + ": " + e.getMessage(), e);
         }
         throw new IOException(problem);
     }
 
-    private static boolean fits(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
+    /** {@return whether a private key belongs to a certificate} */
+    static boolean fits(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
         String algorithm = switch (key.getAlgorithm()) {
             case "RSA" -> "SHA256withRSA";
             case "EC" -> "SHA256withECDSA";
