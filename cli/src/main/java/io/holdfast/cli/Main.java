@@ -56,7 +56,7 @@ public final class Main {
             if (words.isEmpty() || !words.get(0).equals("server")) {
                 SilentLogging.use();
             }
-            return execute(words, null);
+            return execute(words, NameConverter.Spelling.USUAL, null);
         } catch (CommandFailure e) {
             return report(e, isJson);
         } catch (Error e) { // picocli handles only exceptions; without this, the exit code would be 1, "not obtained"
@@ -95,15 +95,18 @@ public final class Main {
     /**
      * Runs a command.
      *
-     * @param earlier the failure of a first try, which removed invisible characters from names; if it is given, names
-     *     are used as typed
+     * @param spelling how to read names and owners with invisible characters
+     * @param earlier the failure of the first try, if this is another one
      */
-    private static int execute(List<String> words, @Nullable Exception earlier) {
-        CommandLine line = commandLine(words, earlier == null ? CommandLine.defaultFactory() : NameConverter.asTyped());
+    private static int execute(List<String> words, NameConverter.Spelling spelling, @Nullable Exception earlier) {
+        CommandLine line = commandLine(words, spelling);
         line.setExecutionExceptionHandler((e, command, parsed) -> {
             boolean isNotFound = e instanceof CommandFailure failure && NOT_FOUND.contains(failure.reason());
-            if (earlier == null && isNotFound && hasInvisibleCharacters(words)) {
-                return execute(words, e);
+            if (isNotFound && spelling != NameConverter.Spelling.STRIPPED_NAME && hasInvisibleCharacters(words)) {
+                return execute(
+                        words,
+                        earlier == null ? NameConverter.Spelling.EXACT_OWNER : NameConverter.Spelling.STRIPPED_NAME,
+                        earlier == null ? e : earlier);
             }
             return report(earlier == null ? e : earlier, wantsJson(parsed));
         });

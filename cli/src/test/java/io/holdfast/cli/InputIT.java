@@ -80,20 +80,56 @@ final class InputIT {
     }
 
     @Test
-    void invisible_characters_are_removed_and_older_locks_that_have_them_are_released() throws Exception {
-        assertThat(holdfast("acquire", "bom/1", "--owner", BYTE_ORDER_MARK + "worker-7", "-o", "json")
-                        .out())
-                .contains("\"owner\":\"worker-7\"");
-        assertThat(holdfast("acquire", "bom/" + BYTE_ORDER_MARK + "2")).satisfies(it -> {
-            assertThat(it.code()).isEqualTo(2);
-            assertThat(it.err()).contains("NAME is \"bom/\\ufeff2\"", "U+FEFF (byte-order mark)");
-        });
+    void the_same_bytes_are_the_same_lock_for_all_clients_and_commands() throws Exception {
+        String name = BYTE_ORDER_MARK + "bom/1\u00a0";
+        String shown = "\\ufeffbom/1\\u00a0";
+        String owner = BYTE_ORDER_MARK + "w";
+        long token = acquire(name, owner);
 
-        String older = BYTE_ORDER_MARK + "bom/3";
-        var unused = acquire(older, BYTE_ORDER_MARK + "w");
-        assertThat(holdfast("release", older, "--owner", BYTE_ORDER_MARK + "w").code())
+        assertThat(holdfast("acquire", name)).satisfies(it -> {
+            assertThat(it.code()).isEqualTo(1);
+            assertThat(it.err()).contains("warning: " + shown + " has invisible", shown + " is locked by \\ufeffw");
+        });
+        assertThat(holdfast("history", name).out()).contains("acquired " + shown);
+        assertThat(holdfast("revoke", name).err()).contains(shown + " is locked by ");
+        assertThat(holdfast("renew", name, "--owner", owner).code()).isZero();
+        assertThat(holdfast("revoke", name, "--if-token", "" + token, "--grace", "0", "--reason", "test", "--yes")
+                        .out())
+                .startsWith(shown + " is revoked");
+
+        assertThat(holdfast("acquire", name + "\r", "--owner", owner, "--ttl", "1h")
+                        .code())
                 .isZero();
-        assertThat(client.get(older, false)).isEmpty();
+        assertThat(client.get(name, false).orElseThrow().holders().getFirst().owner())
+                .isEqualTo("w");
+        assertThat(holdfast("release", name, "--owner", owner).code()).isZero();
+        assertThat(client.get(name, false)).isEmpty();
+    }
+
+    @Test
+    void a_name_that_looks_like_a_held_lock_is_not_acquired_but_finds_that_lock() throws Exception {
+        var unused = acquire("alike/1", "w");
+        unused = acquire("alike/1 ", "w");
+
+        assertThat(CommandLineRun.of(
+                        "run",
+                        "--endpoints",
+                        node.endpoint(),
+                        "--timeout",
+                        "1m",
+                        BYTE_ORDER_MARK + "alike/1",
+                        "--",
+                        "true"))
+                .satisfies(it -> {
+                    assertThat(it.code()).isNotZero();
+                    assertThat(it.err()).contains("another lock than alike/1, which is in use");
+                });
+        assertThat(holdfast("acquire", "alike/" + BYTE_ORDER_MARK + "1").code()).isEqualTo(1);
+        assertThat(holdfast("list", "alike/").out()).contains("alike/1\\u0020 ");
+        assertThat(holdfast("release", BYTE_ORDER_MARK + "alike/1", "--owner", "w")
+                        .code())
+                .isZero();
+        assertThat(client.get("alike/1", false)).isEmpty();
     }
 
     @Test

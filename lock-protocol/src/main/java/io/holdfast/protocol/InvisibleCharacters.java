@@ -7,10 +7,11 @@ import java.util.OptionalInt;
 /**
  * Finds characters that nobody sees, such as the byte-order mark that editors put at the start of a file.
  *
- * <p>Two texts that look the same must not name two locks. Characters that change how visible text looks, such as the
- * joiners in emoji and in Persian, count as invisible only at the start and the end.
+ * <p>Characters that change how visible text looks, such as the joiners in emoji and in Persian, count as invisible
+ * only at the start and the end.
  */
 public final class InvisibleCharacters {
+    private static final int NO_BREAK_SPACE = 0xA0;
     private static final int ZERO_WIDTH_NON_JOINER = 0x200C;
     private static final int ZERO_WIDTH_JOINER = 0x200D;
 
@@ -66,6 +67,45 @@ public final class InvisibleCharacters {
             }
         });
         return shown.toString();
+    }
+
+    /**
+     * Shows the name of a lock so that people can tell it from names that differ only in spaces or invisible
+     * characters.
+     *
+     * @param name any text
+     * @return the name as {@link #escape} returns it, with escapes also for no-break spaces, and for all spaces and
+     *     joiners at its start and end
+     */
+    public static String showName(String name) {
+        int[] all = name.codePoints().toArray();
+        int start = 0;
+        int end = all.length;
+        while (start < end && (all[start] == ' ' || isInvisibleAtEdge(all[start]))) {
+            start++;
+        }
+        while (start < end && (all[end - 1] == ' ' || isInvisibleAtEdge(all[end - 1]))) {
+            end--;
+        }
+        StringBuilder shown = new StringBuilder();
+        for (int i = 0; i < all.length; i++) {
+            int c = all[i];
+            boolean isHidden = i < start || i >= end || isInvisible(c) || c == NO_BREAK_SPACE;
+            shown.append(isHidden ? String.format(Locale.ROOT, "\\u%04x", c) : Character.toString(c));
+        }
+        return shown.toString();
+    }
+
+    /**
+     * Removes all invisible characters.
+     *
+     * @param text any text
+     * @return the text as {@link #strip} returns it, and without invisible characters inside
+     */
+    public static String remove(String text) {
+        StringBuilder visible = new StringBuilder();
+        strip(text).codePoints().filter(c -> !isInvisible(c)).forEach(visible::appendCodePoint);
+        return visible.toString();
     }
 
     private static boolean isInvisibleAtEdge(int c) {

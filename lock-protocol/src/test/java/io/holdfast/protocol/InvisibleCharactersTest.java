@@ -24,6 +24,13 @@ final class InvisibleCharactersTest {
     }
 
     @Test
+    void a_name_shows_its_spaces_only_where_nobody_would_see_them() {
+        assertThat(InvisibleCharacters.showName(" a b\u00A0c\u200D ")).isEqualTo("\\u0020a b\\u00a0c\\u200d\\u0020");
+        assertThat(InvisibleCharacters.showName("\uD83D\uDC69\u200D\uD83D\uDC67"))
+                .doesNotContain("\\u");
+    }
+
+    @Test
     void an_invisible_character_inside_is_named_and_shown() {
         assertThat(InvisibleCharacters.findIn("a\uFEFFb")).contains("U+FEFF (byte-order mark)");
         assertThat(InvisibleCharacters.findIn("a\u200Bb")).contains("U+200B (zero width space)");

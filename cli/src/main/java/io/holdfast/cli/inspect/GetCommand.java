@@ -8,6 +8,7 @@ import io.holdfast.cli.output.LockJson;
 import io.holdfast.cli.output.LockText;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockInfo;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,7 +39,8 @@ public final class GetCommand extends ClientCommand {
         if (!isJson()) {
             stale.printNote();
         }
-        LockInfo lock = found.orElseThrow(() -> CommandFailure.no("FREE", name + " is free"));
+        LockInfo lock =
+                found.orElseThrow(() -> CommandFailure.no("FREE", InvisibleCharacters.showName(name) + " is free"));
         return print(stale.addTo(LockJson.lock(lock)), LockText.details(lock));
     }
 }

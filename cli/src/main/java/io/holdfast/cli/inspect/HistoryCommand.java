@@ -1,6 +1,7 @@
 package io.holdfast.cli.inspect;
 
 import io.holdfast.cli.options.ClientCommand;
+import io.holdfast.cli.options.NameConverter;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.EventText;
@@ -14,6 +15,7 @@ import io.holdfast.client.HoldfastException;
 import io.holdfast.client.Inspection;
 import io.holdfast.client.PastHolders;
 import io.holdfast.client.PastHolders.PastHold;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,7 +47,7 @@ import picocli.CommandLine.TypeConversionException;
 public final class HistoryCommand extends ClientCommand {
     private static final long TOKENS_PER_ENTRY = 65_536;
 
-    @Parameters(index = "0", paramLabel = "NAME", description = "The lock.")
+    @Parameters(index = "0", paramLabel = "NAME", converter = NameConverter.class, description = "The lock.")
     private String name = "";
 
     @Option(
@@ -75,8 +77,8 @@ public final class HistoryCommand extends ClientCommand {
     private ExitCode showEvents(History history) {
         history.events().forEach(event -> print(EventText.json(event), EventText.line(event)));
         if (history.events().isEmpty() && !isJson()) {
-            Printer.note("no event of " + name + " is stored; the cluster stores events from log index "
-                    + history.firstIndex() + " on");
+            Printer.note("no event of " + InvisibleCharacters.showName(name)
+                    + " is stored; the cluster stores events from log index " + history.firstIndex() + " on");
         }
         return ExitCode.YES;
     }
@@ -143,8 +145,8 @@ public final class HistoryCommand extends ClientCommand {
                         .orElse("");
                 throw failure(
                         "TOO_OLD",
-                        "it is not known who held " + name + " " + moment + ": the cluster stores " + times
-                                + "events from log index " + it.firstIndex() + " on");
+                        "it is not known who held " + InvisibleCharacters.showName(name) + " " + moment
+                                + ": the cluster stores " + times + "events from log index " + it.firstIndex() + " on");
             }
             case PastHolders.NotYet it -> throw failure("NOT_YET", "the log has not reached that moment yet");
         };
@@ -153,9 +155,10 @@ public final class HistoryCommand extends ClientCommand {
     private CommandFailure timesNotRecorded() {
         return failure(
                 "FEATURE_LEVEL_TOO_LOW",
-                "it is not known who held " + name + " then: the cluster records times from feature level 3 on, which"
+                "it is not known who held " + InvisibleCharacters.showName(name)
+                        + " then: the cluster records times from feature level 3 on, which"
                         + " it reaches when all nodes run this version and their upgrade.max-feature-level allows it;"
-                        + " use a log index of 'holdfast history " + name + "' instead");
+                        + " use a log index of 'holdfast history " + InvisibleCharacters.showName(name) + "' instead");
     }
 
     private static CommandFailure failure(String reason, String message) {
@@ -164,7 +167,7 @@ public final class HistoryCommand extends ClientCommand {
 
     private String text(PastHolders.Known known, String moment) {
         if (known.holds().isEmpty()) {
-            return name + "  nobody held it " + moment;
+            return InvisibleCharacters.showName(name) + "  nobody held it " + moment;
         }
         StringBuilder text = new StringBuilder(name).append("  ").append(moment);
         if (known.isAmbiguous()) {

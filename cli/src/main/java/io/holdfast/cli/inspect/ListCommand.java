@@ -8,6 +8,7 @@ import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockInfo;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,7 +42,8 @@ public final class ListCommand extends ClientCommand {
         }
         stale.printNote();
         if (locks.isEmpty()) {
-            Printer.note("no lock is held" + (prefix.isEmpty() ? "" : " whose name begins with " + prefix));
+            Printer.note("no lock is held"
+                    + (prefix.isEmpty() ? "" : " whose name begins with " + InvisibleCharacters.showName(prefix)));
         } else {
             Printer.result(LockText.table(locks));
         }

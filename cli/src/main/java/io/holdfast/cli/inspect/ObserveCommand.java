@@ -9,6 +9,7 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.Leader;
 import io.holdfast.client.LeaderStream;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -60,7 +61,7 @@ public final class ObserveCommand extends ClientCommand {
     }
 
     private String text(Optional<Leader> leader) {
-        return name + ": "
+        return InvisibleCharacters.showName(name) + ": "
                 + leader.map(it -> (it.value().isEmpty() ? "(no value)" : it.value())
                                 + (it.isSession() ? "  session " : "  owner ") + it.owner()
                                 + (it.ownerDescription().isEmpty() ? "" : " [" + it.ownerDescription() + "]")

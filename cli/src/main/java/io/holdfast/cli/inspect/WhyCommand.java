@@ -12,6 +12,7 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Owner;
 import io.holdfast.client.Wait;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,14 +40,15 @@ public final class WhyCommand extends ClientCommand {
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
         Optional<Owner> waiting = owner.owner();
         if (waiting.isEmpty()) {
-            LockInfo lock = client.get(name, false).orElseThrow(() -> CommandFailure.no("FREE", name + " is free"));
+            LockInfo lock = client.get(name, false)
+                    .orElseThrow(() -> CommandFailure.no("FREE", InvisibleCharacters.showName(name) + " is free"));
             return print(LockJson.lock(lock), LockText.details(lock));
         }
         Wait wait = client.inspect()
                 .why(name, waiting.get())
                 .orElseThrow(() -> CommandFailure.no(
                         "NOT_WAITING",
-                        LockText.ownerId(waiting.get()) + " does not wait for " + name
+                        LockText.ownerId(waiting.get()) + " does not wait for " + InvisibleCharacters.showName(name)
                                 + "; 'holdfast get' shows who holds it"));
         return print(json(wait), text(wait));
     }

@@ -9,6 +9,7 @@ import io.holdfast.cli.output.LockText;
 import io.holdfast.client.Conversion;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.Mode;
+import io.holdfast.protocol.InvisibleCharacters;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -50,12 +51,18 @@ public final class ConvertCommand extends TokenCommand {
             case Conversion.NotHeld no -> throw LockText.notHeld(name, no.holder());
             case Conversion.NotAlone no ->
                 throw CommandFailure.no(
-                        "NOT_ALONE", name + " cannot become exclusive: " + no.holders() + " clients share it");
+                        "NOT_ALONE",
+                        InvisibleCharacters.showName(name) + " cannot become exclusive: " + no.holders()
+                                + " clients share it");
             case Conversion.PartOfSet no ->
                 throw CommandFailure.no(
-                        "PART_OF_SET", name + " cannot be converted: it was acquired together with other locks");
+                        "PART_OF_SET",
+                        InvisibleCharacters.showName(name)
+                                + " cannot be converted: it was acquired together with other locks");
             case Conversion.IsSemaphore no ->
-                throw CommandFailure.no("OTHER_KIND", name + " is a semaphore of " + no.capacity() + " permits");
+                throw CommandFailure.no(
+                        "OTHER_KIND",
+                        InvisibleCharacters.showName(name) + " is a semaphore of " + no.capacity() + " permits");
         };
     }
 }

@@ -17,6 +17,7 @@ import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.KeepAlive;
 import io.holdfast.client.LockRequest;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -85,7 +86,7 @@ public final class ElectCommand implements Callable<Integer> {
     @Option(
             names = "--owner",
             paramLabel = "ID",
-            converter = NameConverter.class,
+            converter = NameConverter.OwnerId.class,
             description = "The owner, 1 to 256 bytes (default: a random UUID).")
     private @Nullable String owner;
 
@@ -130,7 +131,8 @@ public final class ElectCommand implements Callable<Integer> {
                 }
             });
             // The lock is not released: a program that relies on this process needs time to notice its end.
-            return new CommandFailure(ExitCode.LOST, "LOST", "", name + ": leadership is lost: " + reason);
+            return new CommandFailure(
+                    ExitCode.LOST, "LOST", "", InvisibleCharacters.showName(name) + ": leadership is lost: " + reason);
         } finally {
             renewing.close();
         }

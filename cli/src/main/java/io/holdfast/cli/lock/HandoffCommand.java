@@ -11,6 +11,7 @@ import io.holdfast.cli.output.LockText;
 import io.holdfast.client.HandOff;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.Owner;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -37,7 +38,7 @@ public final class HandoffCommand extends TokenCommand {
     @Mixin
     private HoldOptions hold = new HoldOptions();
 
-    @Option(names = "--to", paramLabel = "ID", converter = NameConverter.class, description = "The new owner.")
+    @Option(names = "--to", paramLabel = "ID", converter = NameConverter.OwnerId.class, description = "The new owner.")
     private @Nullable String to;
 
     @Option(names = "--to-session", paramLabel = "ID", description = "The session that becomes the new owner.")
@@ -70,14 +71,14 @@ public final class HandoffCommand extends TokenCommand {
                                 .put("name", name)
                                 .put("token", it.token())
                                 .put(to != null ? "owner" : "session", id),
-                        name + " is now locked by " + id + " (token " + it.token() + ")");
+                        InvisibleCharacters.showName(name) + " is now locked by " + id + " (token " + it.token() + ")");
             case HandOff.NotHeld no -> throw LockText.notHeld(name, no.holder());
             case HandOff.NoSuchTarget no ->
                 throw CommandFailure.no("NO_SUCH_SESSION", "session " + id + " does not exist or has expired");
             case HandOff.TargetBusy no ->
                 throw CommandFailure.no(
                         "TARGET_BUSY",
-                        "the new owner holds " + name
+                        "the new owner holds " + InvisibleCharacters.showName(name)
                                 + " already, or waits for it in another mode or with other locks");
         };
     }

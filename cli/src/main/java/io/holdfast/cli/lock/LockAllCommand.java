@@ -52,7 +52,9 @@ public final class LockAllCommand extends TokenCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
-        names.forEach(name -> NameConverter.requireVisible("NAME", name));
+        for (String name : names) {
+            NameConverter.checkLookAlike(client, name);
+        }
         Terms terms = isShared ? Terms.PLAIN.withMode(Mode.SHARED) : Terms.PLAIN;
         LockSetRequest request = new LockSetRequest(
                 names.stream().map(name -> new Want(name, terms)).toList(),

@@ -21,6 +21,7 @@ import io.holdfast.client.LeaseListener;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Owner;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -54,7 +55,6 @@ final class LockedRun {
     /** {@return the request for the lock, after a check of the names in it} */
     static LockRequest request(String name, @Nullable String owner, LeaseOptions lease) {
         Arguments.requireUtf8(name);
-        NameConverter.requireVisible("NAME", name);
         if (owner != null) {
             NameConverter.requireVisible("--owner", owner);
         }
@@ -83,7 +83,13 @@ final class LockedRun {
             WaitingLine waiting = new WaitingLine(request.name());
             Acquisition acquisition;
             try {
-                acquisition = signals.interrupting(() -> client.acquire(request, waiting::show));
+                acquisition = signals.interrupting(() -> {
+                    NameConverter.checkLookAlike(client, request.name());
+                    return client.acquire(request, waiting::show);
+                });
+            } catch (CommandFailure e) {
+                Printer.note("holdfast: not obtained: " + e.getMessage());
+                return conflictExitCode;
             } catch (InterruptedException e) {
                 tell("stopped waiting");
                 return signals.exitCode();
@@ -156,7 +162,7 @@ final class LockedRun {
     }
 
     private void tell(String message) {
-        Printer.note("holdfast: " + request.name() + ": " + message);
+        Printer.note("holdfast: " + InvisibleCharacters.showName(request.name()) + ": " + message);
     }
 
     /** The lease of a grant, as the supervisor needs it. */

@@ -39,7 +39,7 @@ final class MissingHold {
             return CommandFailure.usage(
                     "owner", "say which hold to " + verb + ", with the token that 'holdfast get' shows");
         }
-        String lock = InvisibleCharacters.escape(name);
+        String lock = InvisibleCharacters.showName(name);
         if (holders.isEmpty()) {
             return CommandFailure.usage("owner", "nobody holds " + lock + ": there is nothing to " + verb);
         }

@@ -8,6 +8,7 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LockText;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.Proclamation;
+import io.holdfast.protocol.InvisibleCharacters;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -43,7 +44,7 @@ public final class ProclaimCommand extends ClientCommand {
                                 .put("name", name)
                                 .put("token", it.token())
                                 .put("value", value),
-                        name + " has a new value (token " + it.token() + ")");
+                        InvisibleCharacters.showName(name) + " has a new value (token " + it.token() + ")");
             case Proclamation.NotHeld no -> throw LockText.notHeld(name, no.holder());
         };
     }

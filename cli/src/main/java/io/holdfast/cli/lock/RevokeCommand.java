@@ -17,6 +17,7 @@ import io.holdfast.client.LockInfo;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Revocation;
 import io.holdfast.client.TokenCheck;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,13 +94,13 @@ public final class RevokeCommand extends ClientCommand {
                 Duration left = it.holder().notice().map(Notice::remaining).orElse(Duration.ZERO);
                 ExitCode shown = print(
                         json(token, "REVOKING").put("holder", LockJson.holder(it.holder())),
-                        name + " is revoked; " + LockText.name(it.holder()) + " has " + Durations.text(left)
-                                + " to stop");
+                        InvisibleCharacters.showName(name) + " is revoked; " + LockText.name(it.holder()) + " has "
+                                + Durations.text(left) + " to stop");
                 noteNextRenewal(it.holder(), left);
                 yield shown;
             }
             case Revocation.Revoked it -> {
-                ExitCode shown = print(json(token, "REVOKED"), name + " is revoked");
+                ExitCode shown = print(json(token, "REVOKED"), InvisibleCharacters.showName(name) + " is revoked");
                 before.ifPresent(holder -> noteNextRenewal(holder, Duration.ZERO));
                 yield shown;
             }
@@ -151,7 +152,7 @@ public final class RevokeCommand extends ClientCommand {
                 .orElseThrow(() -> notHeld(ifToken, holders.stream().findFirst()));
         ExitCode shown = print(
                 json(ifToken, "DRY_RUN").put("holder", LockJson.holder(holder)),
-                name + " is locked by " + LockText.holding(holder));
+                InvisibleCharacters.showName(name) + " is locked by " + LockText.holding(holder));
         Printer.note("nothing was changed; add --yes to revoke it, with a grace of " + Durations.text(grace));
         noteNextRenewal(holder, grace);
         return shown;
@@ -160,7 +161,7 @@ public final class RevokeCommand extends ClientCommand {
     private CommandFailure notHeld(long ifToken, Optional<Holder> holder) {
         return CommandFailure.no(
                 "NOT_HELD",
-                name + " is not held with token " + ifToken + "; "
+                InvisibleCharacters.showName(name) + " is not held with token " + ifToken + "; "
                         + holder.map(it -> "it is locked by " + LockText.holding(it))
                                 .orElse("nobody holds it"));
     }

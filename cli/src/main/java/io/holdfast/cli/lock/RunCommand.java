@@ -74,7 +74,7 @@ public final class RunCommand implements Callable<Integer> {
     @Option(
             names = "--owner",
             paramLabel = "ID",
-            converter = NameConverter.class,
+            converter = NameConverter.OwnerId.class,
             description = "The owner (default: a random UUID).")
     private @Nullable String owner;
 

@@ -14,6 +14,7 @@ import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.SessionDetails;
 import io.holdfast.client.SessionInfo;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -112,7 +113,9 @@ public final class SessionCommand {
                     + (session.namespace().isEmpty() ? "" : "\n  namespace  " + session.namespace())
                     + (session.metadata().isEmpty() ? "" : "\n  metadata   " + session.metadata()));
             for (Holder hold : details.holds()) {
-                text.append("\n  holds ").append(hold.name()).append(", ");
+                text.append("\n  holds ")
+                        .append(InvisibleCharacters.showName(hold.name()))
+                        .append(", ");
                 text.append(LockText.mode(hold.terms().mode())).append(" (token ");
                 text.append(hold.token()).append(')');
             }

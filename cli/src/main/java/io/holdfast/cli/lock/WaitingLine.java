@@ -6,6 +6,7 @@ import io.holdfast.client.Acquisition;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +23,8 @@ final class WaitingLine {
         Holder before = last;
         last = holder;
         if ((before == null || holder.token() != before.token()) && Printer.isWatched()) {
-            Printer.note("waiting for " + name + ", locked by " + LockText.holding(holder));
+            Printer.note(
+                    "waiting for " + InvisibleCharacters.showName(name) + ", locked by " + LockText.holding(holder));
         }
     }
 

@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 public final class OwnerOptions {
     @Option(
             names = "--owner",
-            converter = NameConverter.class,
+            converter = NameConverter.OwnerId.class,
             paramLabel = "ID",
             description = "The owner, 1 to 256 bytes, unique for each process.")
     private @Nullable String owner;

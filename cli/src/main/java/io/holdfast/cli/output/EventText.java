@@ -1,6 +1,7 @@
 package io.holdfast.cli.output;
 
 import io.holdfast.client.LockEvent;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
@@ -42,7 +43,7 @@ public final class EventText {
         StringBuilder line =
                 new StringBuilder(event.time().map(LocalTimes::text).orElse(UNKNOWN_TIME)).append("  ");
         line.append(event.logIndex()).append("  ").append(words(event.kind().name()));
-        add(line, " ", event.name());
+        add(line, " ", InvisibleCharacters.showName(event.name()));
         line.append(event.isSession() ? "  session " : "  owner ").append(event.owner());
         line.append(event.ownerDescription().isEmpty() ? "" : " [" + event.ownerDescription() + "]");
         add(line, ", from owner ", event.ownerBefore());

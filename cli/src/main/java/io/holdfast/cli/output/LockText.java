@@ -25,7 +25,7 @@ public final class LockText {
 
     /** Describes a lock that this command has acquired or renewed. */
     public static String grant(Grant grant) {
-        String text = grant.name()
+        String text = InvisibleCharacters.showName(grant.name())
                 + grantFacts(grant)
                 + (grant.ttl().toMinutes() < 10 ? "" : " (1% less, for clocks that run at different rates)");
         return grant.terms().mode() instanceof Mode.Exclusive
@@ -55,7 +55,7 @@ public final class LockText {
     }
 
     private static Stream<List<String>> rows(LockInfo lock) {
-        String name = InvisibleCharacters.escape(lock.name());
+        String name = InvisibleCharacters.showName(lock.name());
         String waiting = Integer.toString(lock.waiterCount());
         if (lock.holders().isEmpty()) {
             return Stream.of(List.of(name, "none", "", "", "", "", waiting, ""));
@@ -74,7 +74,7 @@ public final class LockText {
 
     /** Describes a lock with its holders and its queue. */
     public static String details(LockInfo lock) {
-        StringBuilder text = new StringBuilder(InvisibleCharacters.escape(lock.name()))
+        StringBuilder text = new StringBuilder(InvisibleCharacters.showName(lock.name()))
                 .append("  ")
                 .append(lock.mode());
         if (lock.capacity() > 0) {
@@ -140,13 +140,14 @@ public final class LockText {
 
     private static String party(String owner, String label, boolean isSession) {
         return (isSession ? "session " : "")
-                + InvisibleCharacters.escape(owner)
+                + InvisibleCharacters.showName(owner)
                 + (label.isEmpty() ? "" : " [" + label + "]");
     }
 
     /** Which client waits for which other one. */
     public static String edge(WaitEdge edge) {
-        return party(edge.waiter(), edge.waiterDescription(), edge.waiterIsSession()) + " waits for " + edge.name()
+        return party(edge.waiter(), edge.waiterDescription(), edge.waiterIsSession()) + " waits for "
+                + InvisibleCharacters.showName(edge.name())
                 + (edge.isHolder() ? ", held by " : ", behind ")
                 + party(edge.blocker(), edge.blockerDescription(), edge.blockerIsSession());
     }
@@ -174,7 +175,7 @@ public final class LockText {
     public static CommandFailure notHeld(String name, Optional<Holder> holder) {
         return CommandFailure.no(
                 "NOT_HELD",
-                InvisibleCharacters.escape(name)
+                InvisibleCharacters.showName(name)
                         + holder.map(it -> " is not held by this owner, or not with this token; it is locked by "
                                         + holding(it))
                                 .orElse(" is not held: its lease has expired, or it was released"));
@@ -187,7 +188,7 @@ public final class LockText {
 
     /** Why a lock was not obtained, and who holds it. */
     public static String whyNotGranted(String lock, Acquisition.NotGranted no) {
-        String name = InvisibleCharacters.escape(lock);
+        String name = InvisibleCharacters.showName(lock);
         String holder =
                 no.holder().map(it -> "; it is locked by " + holding(it)).orElse("");
         return switch (no.reason()) {
@@ -198,12 +199,14 @@ public final class LockText {
             case OTHER_MODE ->
                 name + " is held or waited for by this session in another mode; 'holdfast convert' changes the mode";
             case OTHER_KIND ->
-                no.name()
+                InvisibleCharacters.showName(no.name())
                         + (no.capacity() == 0
                                 ? " is a lock, not a semaphore"
                                 : " is a semaphore of " + no.capacity() + " permits")
                         + ", as long as a client holds it or waits for it";
-            case PART_OF_SET -> no.name() + " is held or waited for by this session alone, or in another set of locks";
+            case PART_OF_SET ->
+                InvisibleCharacters.showName(no.name())
+                        + " is held or waited for by this session alone, or in another set of locks";
             case TIMED_OUT -> name + " was not obtained in time" + (holder.isEmpty() ? "; it is free now" : holder);
             case EXPIRED -> name + " was not obtained: the lease expired" + holder;
             case RELEASED -> name + ": this request was granted earlier, and the lock has been released since" + holder;
