@@ -12,6 +12,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 
 /** A request of the API and its answer. Passes the responses of the gRPC method to the thread of the connection. */
 abstract class ApiExchange implements LocalCall.Receiver<Object> {
@@ -25,6 +26,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
 
     // Only for the thread of the connection.
     private boolean isOver;
+    private UnaryOperator<String> fieldNames = UnaryOperator.identity();
 
     ApiExchange(HttpConnection connection, Channel client, ServerMethodDefinition<?, ?> method) {
         this.connection = connection;
@@ -32,7 +34,13 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
         this.call = new LocalCall<>(method, Context.ROOT, HttpConnection.attributes(client), this, connection::run);
     }
 
-    final void start(Metadata headers, Message request) {
+    /**
+     * Starts the call.
+     *
+     * @param names returns the client's name of a field, for errors
+     */
+    final void start(Metadata headers, Message request, UnaryOperator<String> names) {
+        fieldNames = names;
         call.start(headers, request.toByteString().newInput());
     }
 
@@ -70,7 +78,11 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
         connection.run(() -> {
             if (!isOver) {
                 isOver = true;
-                ended(status.isOk() ? Optional.empty() : Optional.of(ProblemDetails.of(status, trailers)));
+                ended(
+                        status.isOk()
+                                ? Optional.empty()
+                                : Optional.of(
+                                        ProblemDetails.of(status, trailers).withFieldNames(fieldNames)));
             }
         });
     }
@@ -84,6 +96,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
     /** A request with one response. */
     static final class Single extends ApiExchange {
         private final Optional<String> idempotencyKey;
+        private final boolean isStrict;
         private final Executor workers;
         private Optional<Message> response = Optional.empty();
 
@@ -92,9 +105,11 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
                 Channel client,
                 ServerMethodDefinition<?, ?> method,
                 Optional<String> idempotencyKey,
+                boolean isStrict,
                 Executor workers) {
             super(connection, client, method);
             this.idempotencyKey = idempotencyKey;
+            this.isStrict = isStrict;
             this.workers = workers;
         }
 
@@ -120,9 +135,11 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
             }
         }
 
-        private static FullHttpResponse response(Message message) {
-            return HttpConnection.response(
-                    HttpResponseStatus.OK, "application/json", MessageJson.write(message) + "\n");
+        private FullHttpResponse response(Message message) {
+            String json = MessageJson.write(message);
+            return (isStrict ? StrictAnswers.refusal(message) : Optional.<ProblemDetails>empty())
+                    .map(it -> HttpConnection.response(it.status(), ProblemDetails.CONTENT_TYPE, it.json(json) + "\n"))
+                    .orElseGet(() -> HttpConnection.response(HttpResponseStatus.OK, "application/json", json + "\n"));
         }
 
         private void respond(FullHttpResponse converted) {

@@ -1,5 +1,6 @@
 package io.holdfast.server.http;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -56,8 +57,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -65,6 +66,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -262,7 +264,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         isHead = request.method().equals(HttpMethod.HEAD);
         canBeChunked = !request.protocolVersion().equals(HttpVersion.HTTP_1_0);
         try {
-            QueryStringDecoder uri = new QueryStringDecoder(request.uri());
+            QueryStringDecoder uri = new QueryStringDecoder(request.uri(), ISO_8859_1);
             Optional<ProblemDetails> refusal = checkClient(request, uri.rawPath());
             if (refusal.isPresent()) {
                 respond(refusal.get());
@@ -349,17 +351,22 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             return;
         }
         byte[] body = ByteBufUtil.getBytes(request.content());
+        List<String> strict = parameters(uri).getOrDefault(StrictAnswers.PARAMETER, List.of());
+        Supplier<RequestForm> parse = () -> {
+            RequestForm form = MessageJson.read(route.request(), body);
+            strict.forEach(form::readStrict);
+            return form;
+        };
         if (body.length <= MessageJson.MAX_QUICK_BYTES) {
-            start(request.headers(), route, MessageJson.read(route.request(), body));
+            start(request.headers(), route, parse.get());
         } else {
-            parseAndStart(request.headers(), route, body);
+            parseAndStart(request.headers(), route, parse);
         }
     }
 
     /** Parses a large body on another thread, so that the other connections of this thread do not wait for it. */
-    private void parseAndStart(HttpHeaders headers, HttpRoute route, byte[] body) {
-        CompletableFuture<Message.Builder> parsed =
-                CompletableFuture.supplyAsync(() -> MessageJson.read(route.request(), body), site.largeBodyParser());
+    private void parseAndStart(HttpHeaders headers, HttpRoute route, Supplier<RequestForm> parse) {
+        CompletableFuture<RequestForm> parsed = CompletableFuture.supplyAsync(parse, site.largeBodyParser());
         isParsing = true;
         parsed.whenComplete((message, failure) -> run(() -> {
             isParsing = false;
@@ -375,12 +382,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         }));
     }
 
-    private void start(HttpHeaders headers, HttpRoute route, Message.Builder message) {
-        ApiExchange started = exchange(client().channel(), headers, route, message);
+    private void start(HttpHeaders headers, HttpRoute route, RequestForm form) {
+        Message.Builder message = form.message();
+        ApiExchange started = exchange(client().channel(), headers, route, form);
         exchange = started;
         FieldDescriptor wait = message.getDescriptorForType().findFieldByName("wait_ms");
         canWait = started instanceof HttpEventStream || (wait != null && message.hasField(wait));
-        started.start(headers(headers), message.build());
+        started.start(headers(headers), message.build(), form.fieldNames());
         endWaitIfInputIsClosed();
     }
 
@@ -400,23 +408,31 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         }
     }
 
+    /**
+     * Decodes the query as UTF-8.
+     *
+     * @param uri returns each byte as one character, whether the client has sent it with or without an escape
+     */
     private static Map<String, List<String>> parameters(QueryStringDecoder uri) {
-        String reason = "the query of the URL contains characters that are not UTF-8";
+        Map<String, List<String>> decoded = new LinkedHashMap<>();
         try {
-            Map<String, List<String>> parameters = uri.parameters();
-            // The decoder replaces invalid bytes by this character.
-            boolean isValid = !parameters.toString().contains("\uFFFD")
-                    || uri.uri().toUpperCase(Locale.ROOT).contains("%EF%BF%BD");
-            if (isValid) {
-                return parameters;
-            }
+            uri.parameters()
+                    .forEach((name, values) -> decoded.put(
+                            utf8(name),
+                            values.stream().map(HttpConnection::utf8).toList()));
         } catch (IllegalArgumentException e) {
-            reason = "the query of the URL is not valid: " + e.getMessage();
+            throw ApiException.because(
+                    ErrorReason.INVALID_FIELD, "the query of the URL is not valid: " + e.getMessage());
         }
-        throw ApiException.because(ErrorReason.INVALID_FIELD, reason);
+        return decoded;
     }
 
-    private ApiExchange exchange(Channel client, HttpHeaders headers, HttpRoute route, Message.Builder message) {
+    private static String utf8(String bytes) {
+        return MessageJson.utf8(bytes.getBytes(ISO_8859_1), "the query of the URL");
+    }
+
+    private ApiExchange exchange(Channel client, HttpHeaders headers, HttpRoute route, RequestForm form) {
+        Message.Builder message = form.message();
         ServerMethodDefinition<?, ?> method =
                 Objects.requireNonNull(site.methods().get(route.rpc().getFullMethodName()));
         if (route.rpc() == WatchServiceGrpc.getWatchMethod()) {
@@ -428,7 +444,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             return new BackupDownload(this, client, method);
         }
         Optional<String> key = IdempotencyKey.apply(route.path(), message, headers.get(IdempotencyKey.HEADER, ""));
-        return new ApiExchange.Single(this, client, method, key, site.workers());
+        return new ApiExchange.Single(this, client, method, key, form.isStrict(), site.workers());
     }
 
     private void refuseMethod(FullHttpRequest request, HttpMethod allowed) {

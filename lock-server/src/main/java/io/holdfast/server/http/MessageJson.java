@@ -9,8 +9,10 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
@@ -18,6 +20,8 @@ import com.google.protobuf.util.JsonFormat;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.ErrorReason;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.util.List;
 import java.util.Map;
 
@@ -37,8 +41,6 @@ final class MessageJson {
                     .maxNumberLength(MAX_NUMBER_LENGTH)
                     .build())
             .build();
-
-    private static final JsonFormat.Parser PARSER = JsonFormat.parser();
 
     /** Writes unset numbers, texts and booleans too, so that clients need no defaults. */
     private static final JsonFormat.Printer PRINTER =
@@ -61,8 +63,9 @@ final class MessageJson {
      * @param json the body; an empty one is a message without fields
      * @throws ApiException if the body is not such a message
      */
-    static Message.Builder read(Message prototype, byte[] json) {
-        return json.length == 0 ? prototype.newBuilderForType() : parse(prototype, json);
+    static RequestForm read(Message prototype, byte[] json) {
+        String text = utf8(json, "the body").replaceFirst("^\uFEFF", "");
+        return new RequestForm(prototype, text.isEmpty() ? JsonNodeFactory.instance.objectNode() : parse(text));
     }
 
     /**
@@ -70,62 +73,95 @@ final class MessageJson {
      *
      * @throws ApiException if there is no such field, or if a value does not fit
      */
-    static Message.Builder read(Message prototype, Map<String, List<String>> parameters) {
+    static RequestForm read(Message prototype, Map<String, List<String>> parameters) {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         parameters.forEach((name, values) -> {
             if (values.size() > 1) {
-                throw invalid(prototype, name + " has " + values.size() + " values");
+                throw invalid(name + " has " + values.size() + " values");
             }
             ObjectNode parent = json;
             String[] path = name.split("\\.", MAX_DEPTH);
             for (int i = 0; i < path.length - 1; i++) {
                 JsonNode child = parent.has(path[i]) ? parent.get(path[i]) : parent.putObject(path[i]);
                 if (!(child instanceof ObjectNode message)) {
-                    throw invalid(prototype, path[i] + " and " + name + " are both set; use only one of them");
+                    throw invalid(path[i] + " and " + name + " are both set; use only one of them");
                 }
                 parent = message;
             }
             String field = path[path.length - 1];
             if (parent.has(field)) {
-                throw invalid(prototype, name + " and one of its fields are both set; use only one of them");
+                throw invalid(name + " and one of its fields are both set; use only one of them");
             }
             parent.put(field, values.getFirst());
         });
-        return parse(prototype, json.toString().getBytes(UTF_8));
+        return new RequestForm(prototype, json);
     }
 
-    private static Message.Builder parse(Message prototype, byte[] json) {
+    /**
+     * Decodes text.
+     *
+     * @param what names the text in the error
+     * @throws ApiException if it is not UTF-8
+     */
+    static String utf8(byte[] bytes, String what) {
         try {
-            check(json);
-            Message.Builder message = prototype.newBuilderForType();
-            PARSER.merge(new String(json, UTF_8), message);
-            return message;
-        } catch (JsonProcessingException e) {
-            throw invalid(prototype, e.getOriginalMessage());
-        } catch (IOException e) {
-            throw invalid(prototype, String.valueOf(e.getMessage()));
+            return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+        } catch (CharacterCodingException e) {
+            throw invalid(what + " contains characters that are not UTF-8");
         }
     }
 
-    private static void check(byte[] json) throws IOException {
+    private static ObjectNode parse(String json) {
         try (JsonParser parser = STRICT.createParser(json)) {
-            int depth = 0;
-            for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
-                if ((token == JsonToken.VALUE_STRING || token == JsonToken.FIELD_NAME)
-                        && !UTF_8.newEncoder().canEncode(parser.getText())) {
-                    throw new IOException("a text contains half of a surrogate pair, which is not a character");
-                }
-                depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
-                if (depth == 0 && parser.nextToken() != null) {
-                    throw new IOException("there is more text after the end of the message");
-                }
+            if (parser.nextToken() != JsonToken.START_OBJECT) {
+                throw new IOException("it must begin with {");
             }
+            JsonNode object = value(parser);
+            if (parser.nextToken() != null) {
+                throw new IOException("there is more text after its end");
+            }
+            return (ObjectNode) object;
+        } catch (IOException e) {
+            throw invalid("the body is not a JSON object: "
+                    + (e instanceof JsonProcessingException it ? it.getOriginalMessage() : e.getMessage()));
         }
     }
 
-    private static ApiException invalid(Message prototype, String reason) {
-        return ApiException.because(
-                ErrorReason.INVALID_FIELD,
-                "the request is not a valid " + prototype.getDescriptorForType().getFullName() + " in JSON: " + reason);
+    /** Reads the value that begins with the present token. Numbers keep their digits, so that none is rounded. */
+    private static JsonNode value(JsonParser parser) throws IOException {
+        JsonNodeFactory nodes = JsonNodeFactory.instance;
+        return switch (parser.currentToken()) {
+            case START_OBJECT -> {
+                ObjectNode object = nodes.objectNode();
+                while (parser.nextToken() != JsonToken.END_OBJECT) {
+                    String name = text(parser);
+                    parser.nextToken();
+                    object.set(name, value(parser));
+                }
+                yield object;
+            }
+            case START_ARRAY -> {
+                ArrayNode array = nodes.arrayNode();
+                while (parser.nextToken() != JsonToken.END_ARRAY) {
+                    array.add(value(parser));
+                }
+                yield array;
+            }
+            case VALUE_STRING -> nodes.textNode(text(parser));
+            case VALUE_TRUE, VALUE_FALSE -> nodes.booleanNode(parser.getBooleanValue());
+            case VALUE_NULL -> nodes.nullNode();
+            default -> nodes.rawValueNode(new RawValue(parser.getText()));
+        };
+    }
+
+    private static String text(JsonParser parser) throws IOException {
+        if (!UTF_8.newEncoder().canEncode(parser.getText())) {
+            throw new IOException("a text contains half of a surrogate pair, which is not a character");
+        }
+        return parser.getText();
+    }
+
+    private static ApiException invalid(String reason) {
+        return ApiException.because(ErrorReason.INVALID_FIELD, reason);
     }
 }

@@ -3,6 +3,7 @@ package io.holdfast.server.http;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.BadRequest;
@@ -12,9 +13,12 @@ import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
 import io.holdfast.v1.ErrorReason;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /**
  * An error as problem details (RFC 9457), with the same reason, message and details as the gRPC error.
@@ -125,8 +129,38 @@ record ProblemDetails(
         };
     }
 
+    /** {@return the same problem with other names for its invalid fields} Each message begins with its field. */
+    ProblemDetails withFieldNames(UnaryOperator<String> names) {
+        String text = detail;
+        List<BadRequest.FieldViolation> renamed = new ArrayList<>();
+        for (BadRequest.FieldViolation violation : violations) {
+            String field = names.apply(violation.getField());
+            String message = violation.getDescription().replace("an id or a session_id", "an id or a sessionId");
+            if (message.startsWith(violation.getField())) {
+                message = field + message.substring(violation.getField().length());
+            }
+            text = text.replace(violation.getDescription(), message);
+            renamed.add(violation.toBuilder()
+                    .setField(field)
+                    .setDescription(message)
+                    .build());
+        }
+        Map<String, String> values = new LinkedHashMap<>(metadata);
+        values.computeIfPresent("field", (key, field) -> names.apply(field));
+        return new ProblemDetails(status, reason, text, mayHaveHappened, canRetry, renamed, values);
+    }
+
     /** {@return the problem as JSON, in one line} */
     String json() {
+        return tree().toString();
+    }
+
+    /** {@return the problem as JSON, with the JSON of the answer that it stands for} */
+    String json(String answer) {
+        return tree().putRawValue("answer", new RawValue(answer)).toString();
+    }
+
+    private ObjectNode tree() {
         String words = reason.toLowerCase(Locale.ROOT).replace('_', ' ');
         ObjectNode json = JsonNodeFactory.instance
                 .objectNode()
@@ -141,6 +175,6 @@ record ProblemDetails(
         violations.forEach(it -> fields.addObject().put("field", it.getField()).put("message", it.getDescription()));
         ObjectNode more = json.putObject("metadata");
         metadata.forEach(more::put);
-        return json.toString();
+        return json;
     }
 }

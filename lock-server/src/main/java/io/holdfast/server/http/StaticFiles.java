@@ -50,6 +50,9 @@ final class StaticFiles {
         if (path.equals("/")) {
             return find("/index.html");
         }
+        if (path.equals("/errors")) {
+            return find("/errors.html");
+        }
         return PATH.matcher(path).matches()
                 ? Optional.ofNullable(files.computeIfAbsent(path, StaticFiles::load))
                 : Optional.empty();

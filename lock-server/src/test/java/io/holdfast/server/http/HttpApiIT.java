@@ -131,7 +131,7 @@ class HttpApiIT {
         assertThat(problem.path("mayHaveHappened").booleanValue()).isFalse();
         assertThat(problem.path("canRetry").booleanValue()).isFalse();
         assertThat(problem.at("/violations/0/field").textValue()).isEqualTo("name");
-        assertThat(problem.at("/violations/1/message").textValue()).startsWith("max_waiters is -1");
+        assertThat(problem.at("/violations/1/message").textValue()).startsWith("maxWaiters is -1");
         assertThat(get("/v1/session?sessionId=" + "B".repeat(21) + "A").status())
                 .isEqualTo(404);
     }

@@ -33,7 +33,8 @@ class HttpManualIT {
                     folder.resolve("examples.sh"),
                     "set -eu\n"
                             + examples.replace("http://127.0.0.1:7431", node.site())
-                                    .replace("curl ", "curl --fail-with-body "));
+                                    .replace("curl -s ", "curl -s --fail-with-body ")
+                                    .replace("curl -sN ", "curl -sN --fail-with-body "));
             Process shell = new ProcessBuilder("bash", script.toString())
                     .directory(folder.toFile())
                     .redirectErrorStream(true)
@@ -45,7 +46,8 @@ class HttpManualIT {
             assertThat(output)
                     .contains("\"granted\":{\"name\":\"orders/42\"", "\"renewed\":{", "\"released\":{\"token\"")
                     .contains("\"granted\":{\"name\":\"report\"", "event: lock\n", "\"role\":\"LEADER\"")
-                    .doesNotContain("\"notHeld\"", "\"notGranted\"");
+                    .doesNotContain("\"notHeld\"", "\"notGranted\"", "stop the work")
+                    .containsSubsequence("do the work", "\"SHARED\"", "\"SEMAPHORE\"", "do the work");
             assertThat(folder.resolve("holdfast.backup")).isNotEmptyFile();
         }
     }

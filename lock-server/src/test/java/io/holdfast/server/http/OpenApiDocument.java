@@ -1,5 +1,7 @@
 package io.holdfast.server.http;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -16,9 +18,13 @@ import com.google.protobuf.Descriptors.GenericDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.holdfast.v1.Owner;
+import io.holdfast.v1.RenewRequest;
+import io.holdfast.v1.Want;
 import io.holdfast.v1.WatchEvent;
 import io.netty.handler.codec.http.HttpMethod;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,16 +36,55 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Makes the OpenAPI document from the routes and the commented {@code .proto}. */
 final class OpenApiDocument {
     private static final String JSON = "application/json";
 
+    /**
+     * Example requests by their paths, with apostrophes for quotation marks. A field with a star is required, and is a
+     * parameter if the method is GET.
+     */
+    private static final Map<String, String> EXAMPLES = examples("""
+            /v1/locks {'prefix': 'orders/', 'pageSize': 100}
+            /v1/lock {*'name': 'orders/42'}
+            /v1/lock/check {*'name': 'orders/42', *'token': '1835008'}
+            /v1/lock/wait {*'name': 'orders/42'}
+            /v1/lock/history {*'name': 'orders/42'}
+            /v1/lock/past-holders {*'name': 'orders/42', 'agoMs': '60000'}
+            /v1/lock/acquire {*'name': 'orders/42', *'owner': OWNER, 'ttlMs': '30000'}
+            /v1/lock/give-up {*'name': 'orders/42', *'owner': OWNER}
+            /v1/lock/release {*'name': 'orders/42', 'owner': OWNER}
+            /v1/lock/renew {*'name': 'orders/42', 'owner': OWNER}
+            /v1/lock/convert {*'name': 'orders/42', *'owner': OWNER, *'mode': 'SHARED'}
+            /v1/lock/proclaim {*'name': 'services/billing', *'owner': OWNER, 'value': '10.0.3.49:8080'}
+            /v1/lock/hand-off {*'name': 'orders/42', *'owner': OWNER, *'to': {'id': 'worker-8'}, 'ttlMs': '30000'}
+            /v1/lock/revoke {*'name': 'orders/42', *'ifToken': '1835008', 'graceMs': '30000', *'reason': 'it hangs'}
+            /v1/locks/acquire {*'wants': [{'name': 'accounts/1'}, {'name': 'accounts/2'}], *'owner': OWNER}
+            /v1/locks/give-up {*'names': ['accounts/1', 'accounts/2'], *'owner': OWNER}
+            /v1/locks/release {*'names': ['accounts/1', 'accounts/2'], 'owner': OWNER}
+            /v1/sessions/renew {*'sessionIds': [SESSION]}
+            /v1/session {*'sessionId': SESSION}
+            /v1/session/open {*'sessionId': SESSION, 'ttlMs': '10000', 'ownerLabel': 'nightly job'}
+            /v1/session/close {*'sessionId': SESSION}
+            /v1/leases/renew {'holds': [{'name': 'orders/42', 'owner': OWNER}]}
+            /v1/events {'prefix': 'orders/'}
+            /v1/members/add {*'nodeId': 'n4', *'endpoint': 'lock-4:7401', *'raftAddress': 'lock-4:7411'}
+            /v1/members/remove {*'nodeId': 'n4'}
+            /v1/leadership/transfer {'nodeId': 'n2'}
+            /v1/snapshot {}
+            /v1/limits/set {*'name': 'LOCKS_PER_NAMESPACE', 'most': 50000}
+            /v1/access/change {'setPermissions': {'name': 'shop', 'permissions': [{'permission': 'ACQUIRE'}]}}
+            """);
+
+    private static final Pattern REQUIRED = Pattern.compile("\\*\"(\\w+)\"");
+
     /** Comments by the full name of what they describe. */
     private final Map<String, String> comments = new HashMap<>();
 
-    /** Requests leave out fields, so nothing in them is required. */
+    /** Answers contain all fields without presence. Requests can leave them out. */
     private final Set<Descriptor> inRequests = new HashSet<>();
 
     private final Map<String, ObjectNode> schemas = new TreeMap<>();
@@ -74,6 +119,31 @@ final class OpenApiDocument {
      */
     static ObjectNode make(Path descriptors) throws IOException {
         return new OpenApiDocument(FileDescriptorSet.parseFrom(Files.readAllBytes(descriptors))).document();
+    }
+
+    private static Map<String, String> examples(String lines) {
+        return lines.replace("OWNER", "{'id': 'worker-7'}")
+                .replace("SESSION", "'Mi8Ty3mLQhaX0c5vB1kRzw=='")
+                .replace('\'', '"')
+                .lines()
+                .map(line -> line.split(" ", 2))
+                .collect(Collectors.toMap(it -> it[0], it -> it[1]));
+    }
+
+    static JsonNode example(HttpRoute route) {
+        try {
+            return new ObjectMapper()
+                    .readTree(EXAMPLES.getOrDefault(route.path(), "{}").replace("*", ""));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static List<String> required(HttpRoute route) {
+        return REQUIRED.matcher(EXAMPLES.getOrDefault(route.path(), ""))
+                .results()
+                .map(it -> it.group(1))
+                .toList();
     }
 
     // ---- comments
@@ -135,7 +205,7 @@ final class OpenApiDocument {
                 .put(
                         "description",
                         "The HTTP API of a lock store. Every node accepts every request. A refusal that is part of the"
-                                + " lock model, such as a lock that another owner holds, is a normal answer. 64-bit"
+                                + " lock model, such as a lock that another owner holds, is a normal answer, unless the request has the parameter strict. 64-bit"
                                 + " numbers are strings. docs/http.md explains the API with examples.")
                 .putObject("license")
                 .put("name", "Apache-2.0")
@@ -164,7 +234,7 @@ final class OpenApiDocument {
                 .putObject("accessToken")
                 .put("type", "http")
                 .put("scheme", "bearer")
-                .put("description", "Needed only if the configuration of the nodes has access.tokens.");
+                .put("description", "Needed if the cluster requires credentials; see docs/security.md.");
         return document;
     }
 
@@ -182,10 +252,21 @@ final class OpenApiDocument {
         Descriptor request = route.request().getDescriptorForType();
         operation.put("operationId", method.substring(0, 1).toLowerCase(Locale.ROOT) + method.substring(1));
         operation.putArray("tags").add(service.replaceAll(".*\\.|Service", ""));
-        describe(operation, Objects.requireNonNull(comments.get(service + "." + method)));
+        String comment = Objects.requireNonNull(comments.get(service + "." + method));
+        operation.put("summary", comment.replaceFirst("(?s)[.:]( .*|\n.*)?$", ""));
+        describe(operation, comment);
         ArrayNode parameters = operation.putArray("parameters");
         if (route.method().equals(HttpMethod.GET)) {
             request.getFields().forEach(field -> addParameter(parameters, "", field));
+            for (JsonNode parameter : parameters) {
+                String name = parameter.get("name").asText();
+                if (required(route).contains(name)) {
+                    ((ObjectNode) parameter).put("required", true);
+                }
+                if (example(route).has(name)) {
+                    ((ObjectNode) parameter).set("example", example(route).get(name));
+                }
+            }
         } else {
             if (request.findFieldByName("tag") != null) {
                 parameters
@@ -201,7 +282,20 @@ final class OpenApiDocument {
                         .put("type", "string");
             }
             ObjectNode body = operation.putObject("requestBody").put("required", true);
-            body.putObject("content").putObject(JSON).set("schema", reference(request));
+            ObjectNode content = body.putObject("content").putObject(JSON);
+            content.set("schema", reference(request));
+            content.set("example", example(route));
+            ObjectNode schema = Objects.requireNonNull(schemas.get(request.getName()));
+            required(route).forEach(name -> schema.withArrayProperty("required").add(name));
+        }
+        if (canBeRefused(route)) {
+            parameters
+                    .addObject()
+                    .put("name", StrictAnswers.PARAMETER)
+                    .put("in", "query")
+                    .put("description", "If true, a refusal has status 409 and is a ProblemDetails with the answer.")
+                    .putObject("schema")
+                    .put("type", "boolean");
         }
         ObjectNode responses = operation.putObject("responses");
         ObjectNode ok = responses.putObject("200").put("description", "The answer.");
@@ -242,6 +336,12 @@ final class OpenApiDocument {
                 .put("$ref", "#/components/schemas/ProblemDetails");
     }
 
+    private static boolean canBeRefused(HttpRoute route) {
+        boolean hasResult = response(route).getRealOneofs().stream()
+                .anyMatch(it -> it.getName().equals("result"));
+        return route.path().endsWith("/renew") || (hasResult && !route.path().endsWith("/give-up"));
+    }
+
     private static Descriptor response(HttpRoute route) {
         PrototypeMarshaller<?> marshaller = (PrototypeMarshaller<?>) route.rpc().getResponseMarshaller();
         return ((Message) Objects.requireNonNull(marshaller.getMessagePrototype())).getDescriptorForType();
@@ -266,6 +366,7 @@ final class OpenApiDocument {
         pages.forEach((path, description) -> {
             ObjectNode operation = paths.putObject(path).putObject("get").put("operationId", path.substring(1));
             operation.putArray("tags").add("Monitoring");
+            operation.put("summary", description.replaceFirst("\\..*", ""));
             operation.put("description", description);
             ObjectNode ok = operation.putObject("responses").putObject("200").put("description", "The page.");
             ok.putObject("content")
@@ -314,6 +415,10 @@ final class OpenApiDocument {
                 .put("type", "string");
         ArrayNode required = schema.putArray("required");
         properties.fieldNames().forEachRemaining(required::add);
+        properties
+                .putObject("answer")
+                .put("type", "object")
+                .put("description", "For a refusal of a request with strict: the answer that it has without strict.");
         return schema;
     }
 
@@ -359,6 +464,12 @@ final class OpenApiDocument {
             if (!field.hasPresence() && !inRequests.contains(message)) {
                 required.add(field.getJsonName());
             }
+        }
+        if (message.equals(RenewRequest.getDescriptor())) {
+            properties.set("owner", reference(Owner.getDescriptor()).put("description", "Instead of ownerId."));
+        }
+        if (message.equals(Want.getDescriptor())) {
+            required.add("name");
         }
         if (!required.isEmpty()) {
             schema.set("required", required);

@@ -1,0 +1,99 @@
+package io.holdfast.server.http;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.OneofDescriptor;
+import com.google.protobuf.Message;
+import io.holdfast.v1.AcquireResponse;
+import io.holdfast.v1.GiveUpAllResponse;
+import io.holdfast.v1.GiveUpResponse;
+import io.holdfast.v1.RenewLeasesResponse;
+import io.holdfast.v1.RenewSessionsResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Turns a refusal of the lock model into an error with status 409, for clients that check only the status. */
+final class StrictAnswers {
+    /** The parameter with which a client asks for this. */
+    static final String PARAMETER = "strict";
+
+    /** Every other result is a refusal, also one that only a newer leader knows. */
+    private static final Set<String> SUCCESSES = Set.of(
+            "granted",
+            "released",
+            "permits_released",
+            "renewed",
+            "converted",
+            "proclaimed",
+            "handed_off",
+            "revoking",
+            "revoked",
+            "current",
+            "known");
+
+    private StrictAnswers() {}
+
+    /** {@return the error for an answer; empty if the request has succeeded} */
+    static Optional<ProblemDetails> refusal(Message answer) {
+        return reason(answer)
+                .map(reason -> new ProblemDetails(
+                        HttpResponseStatus.CONFLICT,
+                        reason,
+                        detail(reason),
+                        reason.equals("WAITING") || reason.equals("GONE"),
+                        reason.equals("WAITING") || reason.equals("HELD"),
+                        List.of(),
+                        Map.of()));
+    }
+
+    private static Optional<String> reason(Message answer) {
+        return switch (answer) {
+            case RenewSessionsResponse it -> gone(it.getGoneCount());
+            case RenewLeasesResponse it ->
+                gone(it.getGoneSessionsCount()
+                        + it.getGoneHoldsCount()
+                        + it.getSessionHolds().getGoneCount());
+            // The wait has ended, whatever the result is.
+            case GiveUpResponse it -> Optional.empty();
+            case GiveUpAllResponse it -> Optional.empty();
+            default ->
+                answer.getDescriptorForType().getRealOneofs().stream()
+                        .filter(it -> it.getName().equals("result"))
+                        .findFirst()
+                        .flatMap(it -> reason(answer, it));
+        };
+    }
+
+    private static Optional<String> reason(Message answer, OneofDescriptor results) {
+        FieldDescriptor result = answer.getOneofFieldDescriptor(results);
+        if (result == null) {
+            return Optional.of("REFUSED");
+        }
+        if (answer.getField(result) instanceof AcquireResponse.NotGranted no) {
+            return Optional.of(no.getReason().name());
+        }
+        return SUCCESSES.contains(result.getName())
+                ? Optional.empty()
+                : Optional.of(result.getName().toUpperCase(Locale.ROOT));
+    }
+
+    private static Optional<String> gone(int count) {
+        return count == 0 ? Optional.empty() : Optional.of("GONE");
+    }
+
+    private static String detail(String reason) {
+        return switch (reason) {
+            case "HELD" -> "the lock was not granted, because it is in use";
+            case "OWNER_BUSY" -> "the lock was not granted, because this owner already holds it or waits for it";
+            case "WAITING" -> "the lock is not granted yet; send the same request with the same Idempotency-Key again";
+            case "ENDED" -> "the wait or the hold of this request has ended";
+            case "NOT_HELD" -> "the lock is not held by this owner, or not with this token";
+            case "STALE", "FREE" -> "the token is not that of a present holder";
+            case "GONE" -> "at least one lease has ended; the others were renewed";
+            default -> "the request was refused; the field answer has the details";
+        };
+    }
+}
