@@ -74,7 +74,7 @@ final class DoctorIT {
     }
 
     @Test
-    void a_lock_that_blocks_others_is_shown_with_the_command_that_frees_it() throws Exception {
+    void a_lock_that_blocks_others_is_shown_with_a_command_that_changes_nothing() throws Exception {
         assertThat(holdfast("acquire", "stuck job", "--ttl", "10m", "--owner", "A")
                         .code())
                 .isZero();
@@ -91,11 +91,44 @@ final class DoctorIT {
             await().atMost(Duration.ofSeconds(60))
                     .untilAsserted(() -> assertThat(holdfast("doctor").out())
                             .containsPattern("note     locks +stuck job is held by .*; 1 client has waited for ")
-                            .containsPattern(
-                                    "> holdfast revoke 'stuck job' --if-token \\d+ --reason 'blocks 1 waiting client'"
-                                            + " --yes --endpoints " + member.client()));
+                            .contains("> holdfast get 'stuck job' --endpoints " + member.client())
+                            .doesNotContain("revoke"));
         } finally {
             waiter.destroyForcibly();
+        }
+    }
+
+    @Test
+    void a_deadlock_is_a_problem() throws Exception {
+        List<Process> waiters = new java.util.ArrayList<>();
+        try (HoldfastClient client = HoldfastClient.connect(member.client().toString())) {
+            for (String owner : List.of("left", "right")) {
+                assertThat(holdfast("acquire", "of-" + owner, "--ttl", "10m", "--owner", owner)
+                                .code())
+                        .isZero();
+            }
+            for (List<String> wish : List.of(List.of("left", "of-right"), List.of("right", "of-left"))) {
+                waiters.add(CommandLineRun.start(
+                        "acquire",
+                        wish.get(1),
+                        "--owner",
+                        wish.get(0),
+                        "--wait",
+                        "forever",
+                        "--endpoints",
+                        member.client().toString()));
+            }
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() -> assertThat(holdfast("doctor").out())
+                            .containsPattern("problem  locks +deadlock: ")
+                            .contains("waits for of-left", "waits for of-right", "> holdfast get of-left")
+                            .doesNotContain("revoke"));
+            waiters.forEach(Process::destroy);
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> client.inspect().waits().edges().stream()
+                            .noneMatch(it -> it.name().startsWith("of-")));
+        } finally {
+            waiters.forEach(Process::destroyForcibly);
         }
     }
 

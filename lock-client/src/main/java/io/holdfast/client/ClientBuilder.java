@@ -12,6 +12,7 @@ import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.protocol.InvisibleCharacters;
+import io.holdfast.protocol.Loopback;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.slf4j.LoggerFactory;
 
 /** The settings of a {@link HoldfastClient}. Created by {@link HoldfastClient#builder}. */
 public final class ClientBuilder {
@@ -188,6 +190,10 @@ public final class ClientBuilder {
     public HoldfastClient build() {
         if (endpoints.isEmpty()) {
             throw new HoldfastException.InvalidArgument("endpoints", "no endpoint is given; at least one is needed");
+        }
+        if (accessToken.isPresent() && tls.isEmpty() && ports.isEmpty() && !Loopback.isAll(endpoints)) {
+            LoggerFactory.getLogger(ClientBuilder.class)
+                    .warn("The access token is sent to {} without encryption; set the authority for TLS", endpoints);
         }
         Executor threads = executor.orElseGet(AsyncCalls::threads);
         ClientPorts used = ports.orElseGet(() -> new ClientPorts(

@@ -30,6 +30,11 @@ public record PermissionInfo(String permission, String prefix) {
                     "'" + text + "' is not a permission; write it as acquire=orders/. There are "
                             + String.join(", ", KNOWN));
         }
+        if (equals >= 0 && prefix.isEmpty()) { // probably a variable that is not set
+            throw new HoldfastException.InvalidArgument(
+                    "permission",
+                    "'" + text + "' has no prefix after '='; name one, or write only " + name + " for all locks");
+        }
         return new PermissionInfo(name, prefix.endsWith("*") ? prefix.substring(0, prefix.length() - 1) : prefix);
     }
 

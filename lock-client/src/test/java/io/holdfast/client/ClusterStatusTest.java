@@ -15,12 +15,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ClusterStatusTest {
     /** One server plays both members. Its first answer with a digest is late. */
     private static final class BusyNode extends ClusterServiceGrpc.ClusterServiceImplBase {
         private final AtomicBoolean isFirst = new AtomicBoolean(true);
+        private final AtomicInteger answers = new AtomicInteger();
         private volatile int port;
 
         @Override
@@ -30,7 +32,7 @@ class ClusterStatusTest {
                 return;
             }
             out.onNext(GetNodeStatusResponse.newBuilder()
-                    .setNodeId("n1")
+                    .setNodeId("n" + answers.incrementAndGet())
                     .setLeaderId("n1")
                     .addMembers(Member.newBuilder().setNodeId("n1").setEndpoint("127.0.0.1:" + port))
                     .addMembers(Member.newBuilder().setNodeId("n2").setEndpoint("localhost:" + port))

@@ -139,6 +139,7 @@ public final class FakeMembers implements Endpoints {
                             .setNodeId(id)
                             .setLeaderId("n1")
                             .setLeaderReady(leads)
+                            .setServing(true)
                             .setRole(leads ? Role.LEADER : Role.FOLLOWER)
                             .setAppliedIndex(appliedIndex)
                             .addAllMembers(members)

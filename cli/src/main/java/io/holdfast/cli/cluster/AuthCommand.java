@@ -13,6 +13,7 @@ import io.holdfast.client.PrincipalInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -49,7 +50,21 @@ public final class AuthCommand {
     private static List<PermissionInfo> parse(List<String> texts) {
         List<PermissionInfo> permissions = new ArrayList<>();
         texts.forEach(text -> permissions.add(PermissionInfo.parse(text)));
+        for (PermissionInfo permission : permissions) {
+            if (permission.prefix().contains(",")) {
+                Printer.note("warning: '" + permission.prefix() + "' is one prefix that contains a comma; for several"
+                        + " prefixes, repeat the permission for each");
+            }
+        }
         return permissions;
+    }
+
+    /** {@return what a principal can do, with the permissions for all locks spelled out} */
+    private static String describe(String name, List<PermissionInfo> permissions) {
+        return "principal '" + name + "' has these permissions: "
+                + permissions.stream()
+                        .map(it -> it.prefix().isEmpty() ? it.permission() + " (all locks)" : it.toString())
+                        .collect(Collectors.joining(" "));
     }
 
     private static boolean exists(AccessAdmin access, String name) throws InterruptedException {
@@ -91,6 +106,7 @@ public final class AuthCommand {
             }
             access.setPermissions(name, parsed);
             String token = access.addToken(name);
+            explain(describe(name, parsed));
             print(new JsonObject().put("name", name).put("token", token), token);
             return ExitCode.YES;
         }
@@ -102,15 +118,25 @@ public final class AuthCommand {
             description = "Replaces the permissions of a principal.",
             footer = {"", "Examples:", "  holdfast auth allow shop acquire=orders/ read=stock/"})
     static final class Allow extends OfPrincipal {
-        @Parameters(index = "1..*", arity = "1..*", paramLabel = "PERMISSION=PREFIX", description = PERMISSIONS)
+        @Parameters(index = "1..*", arity = "0..*", paramLabel = "PERMISSION=PREFIX", description = PERMISSIONS)
         private List<String> permissions = List.of();
+
+        @Option(names = "--allow", paramLabel = "PERMISSION=PREFIX", description = "The same, as in 'auth create'.")
+        private List<String> options = List.of();
 
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
             AccessAdmin access = client.admin().access();
-            List<PermissionInfo> parsed = parse(permissions);
+            List<PermissionInfo> parsed =
+                    parse(Stream.concat(permissions.stream(), options.stream()).toList());
+            if (parsed.isEmpty()) {
+                throw CommandFailure.usage(
+                        "permission",
+                        "no permission is given; name all that '" + name + "' needs, such as acquire=orders/");
+            }
             requirePrincipal(access, name);
             access.setPermissions(name, parsed);
+            explain(describe(name, parsed));
             return ExitCode.YES;
         }
     }
@@ -274,6 +300,7 @@ public final class AuthCommand {
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
             client.admin().access().require(true);
+            explain("requests without credentials are refused from now on");
             return ExitCode.YES;
         }
     }
@@ -287,6 +314,7 @@ public final class AuthCommand {
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
             client.admin().access().require(false);
+            explain("requests without credentials can do everything, except at nodes with access.tokens");
             return ExitCode.YES;
         }
     }

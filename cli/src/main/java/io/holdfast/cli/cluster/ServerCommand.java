@@ -20,6 +20,7 @@ import picocli.CommandLine.Option;
             "config/holdfast.yaml shows all settings. $HOLDFAST_SERVER_OPTS contains more JVM options.",
             "A leader transfers its leadership before it stops, which takes less than 5 seconds. A second signal"
                     + " stops it at once.",
+            "A node waits up to 2 minutes until this machine has its name and address.",
             "'holdfast doctor --config FILE' checks more than --check: also ports, disk and folder.",
             "Exit code: 0 stopped by a signal, or --check found nothing wrong, 2 bad configuration, 70 the node"
                     + " failed.",

@@ -31,6 +31,9 @@ import java.util.stream.Collectors;
  * leaves out for most commands; so the command classes, which the help always loads, do not contain this code.
  */
 final class BackupFiles {
+    private static final String ACCESS_WARNING =
+            "principals and access tokens that were removed after the backup work again; check them with 'holdfast auth list'";
+
     private BackupFiles() {}
 
     /** An operation on a backup. */
@@ -155,6 +158,7 @@ final class BackupFiles {
                 + "\nlog        continues after index " + restored.index()
                 + "\ncluster id " + restored.clusterId()
                 + warning(restored).map(it -> "\nwarning    " + it).orElse("")
+                + "\naccess     " + ACCESS_WARNING
                 + "\nnext       "
                 + (others.isEmpty()
                         ? "start the node"
@@ -190,6 +194,7 @@ final class BackupFiles {
                 .put("clusterId", restored.clusterId())
                 .put("epoch", restored.epoch().orElse(0))
                 .put("warning", warning(restored).orElse(""))
+                .put("accessWarning", ACCESS_WARNING)
                 .put("digest", facts.digest());
     }
 }

@@ -2,6 +2,7 @@ package io.holdfast.cli.data;
 
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
+import io.holdfast.cli.process.SecretFiles;
 import io.holdfast.client.BackupInfo;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
@@ -11,6 +12,7 @@ import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -90,7 +92,8 @@ record NewBackupFile(Path file, boolean isForced) {
 
     private BackupInfo receive(Source source) throws IOException, InterruptedException {
         Files.deleteIfExists(part()); // of an earlier command that was killed
-        try (FileChannel channel = FileChannel.open(part(), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        SecretFiles.create(part()); // it contains the ids of owners and sessions
+        try (FileChannel channel = FileChannel.open(part(), StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
                 OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES)) {
             BackupInfo info = source.send(out);
             out.flush();

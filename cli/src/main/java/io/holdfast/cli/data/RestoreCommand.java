@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Run it once for each member, with its own --config and the same FILE and --epoch; then start all nodes. The data folder must be empty.",
             "Make sure that no node of the old cluster runs or will run again: both clusters would grant the same locks.",
-            "Changes after the backup are lost: locks that were released since then are held until their leases expire.",
+            "Changes after the backup are lost: locks that were released since then are held until their leases expire, and removed principals and access tokens work again.",
             "With a new --epoch for each restore, or for a single node, new fencing tokens are greater than all earlier ones. Otherwise they repeat those of an earlier restore of the same backup.",
             "Exit code: 0 restored, 1 the backup is damaged or from a newer version, 2 bad configuration, data folder, epoch or confirmation.",
             "",

@@ -67,7 +67,7 @@ final class ClusterDoctor {
 
     private Finding majority(ClusterStatus status) {
         String problem = ClusterProblems.majority(status);
-        int all = status.nodes().size();
+        int all = ClusterProblems.members(status).size();
         if (problem.isEmpty()) {
             return Finding.ok(
                     "majority",
@@ -75,7 +75,7 @@ final class ClusterDoctor {
                             + status.leader().orElse("") + " is the leader, term " + status.term());
         }
         List<String> next = new ArrayList<>();
-        List<Node> down = status.nodes().stream()
+        List<Node> down = ClusterProblems.members(status).stream()
                 .filter(node -> has(node, "CONNECTION_REFUSED"))
                 .toList();
         if (isLocal && !down.isEmpty()) {
@@ -85,7 +85,7 @@ final class ClusterDoctor {
                     "on " + host(node) + ", start " + node.id() + ": holdfast server --config FILE, or its service"));
         }
         List<String> problems = new ArrayList<>(List.of(problem));
-        status.nodes().stream()
+        ClusterProblems.members(status).stream()
                 .filter(node -> !node.isReachable())
                 .forEach(node -> addTroubles(status, node, problems));
         return Finding.of("majority", problems, next, "");
@@ -96,11 +96,15 @@ final class ClusterDoctor {
                 .anyMatch(trouble -> trouble.kind().equals(kind));
     }
 
-    /** Checks the nodes that answer. {@link #majority} names the others. */
+    /** Checks the nodes that answer, and endpoints of no known member. {@link #majority} names the others. */
     private static Finding nodes(ClusterStatus status) {
         List<Node> answering = status.nodes().stream().filter(Node::isReachable).toList();
         List<String> problems = new ArrayList<>();
         answering.forEach(node -> addTroubles(status, node, problems));
+        List<Node> members = ClusterProblems.members(status);
+        status.nodes().stream()
+                .filter(node -> !members.contains(node))
+                .forEach(node -> addTroubles(status, node, problems));
         return Finding.of(
                 "nodes",
                 problems,
@@ -131,7 +135,16 @@ final class ClusterDoctor {
         return problems.isEmpty() && least.isEmpty()
                 ? Finding.unknown("disks", "these nodes do not report it")
                 : Finding.of(
-                        "disks", problems, next, "at least " + ByteSize.text(least.orElse(0)) + " free on each node");
+                        "disks",
+                        problems,
+                        next,
+                        "at least " + ByteSize.text(least.orElse(0)) + " free on each node"
+                                + (status.nodes().stream()
+                                                .allMatch(it -> it.health()
+                                                        .diskFreeBytes()
+                                                        .isPresent())
+                                        ? ""
+                                        : " that reports it"));
     }
 
     private Finding certificates(ClusterStatus status) {
@@ -148,10 +161,16 @@ final class ClusterDoctor {
         Optional<Instant> first = status.nodes().stream()
                 .flatMap(node -> node.health().certificateExpires().stream())
                 .min(Instant::compareTo);
+        if (problems.isEmpty()
+                && status.nodes().stream()
+                        .allMatch(node -> node.health().dataFolder().isEmpty())) {
+            return Finding.unknown("certificates", "these nodes do not report it");
+        }
         return Finding.of(
                 "certificates",
                 problems,
-                List.of("see docs/tls.md; nodes use changed certificates without a restart"),
+                List.of(
+                        "see docs/tls.md: 'holdfast certs --renew' renews certificates, and nodes use them without a restart"),
                 first.map(expiry -> "the first one expires on " + expiry)
                         .orElse("none in use: connections are not encrypted"));
     }

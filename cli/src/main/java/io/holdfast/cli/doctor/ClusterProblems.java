@@ -11,8 +11,15 @@ import java.util.stream.Collectors;
 /** Describes the problems of a cluster and of each of its nodes. */
 public final class ClusterProblems {
     /** With these troubles, a node may work well, but this client cannot talk to it. */
-    private static final Set<String> OF_THE_CLIENT =
-            Set.of("ACCESS_DENIED", "CERTIFICATE_NOT_TRUSTED", "CERTIFICATE_REQUIRED", "NOT_ENCRYPTED", "UNKNOWN_HOST");
+    private static final Set<String> OF_THE_CLIENT = Set.of(
+            "ACCESS_DENIED",
+            "CERTIFICATE_NOT_TRUSTED",
+            "CERTIFICATE_REQUIRED",
+            "NOT_ENCRYPTED",
+            "UNKNOWN_HOST",
+            "TLS_REQUIRED",
+            "OTHER_ADDRESS",
+            "UNREACHABLE");
 
     private ClusterProblems() {}
 
@@ -43,8 +50,8 @@ public final class ClusterProblems {
      */
     static String majority(ClusterStatus status) {
         List<Node> silent =
-                status.nodes().stream().filter(node -> !node.isReachable()).toList();
-        int all = status.nodes().size();
+                members(status).stream().filter(node -> !node.isReachable()).toList();
+        int all = members(status).size();
         int needed = all / 2 + 1;
         int answering = all - silent.size();
         if (status.leader().isPresent()) {
@@ -65,11 +72,26 @@ public final class ClusterProblems {
                     + " No lock is granted or released until then; no lease expires.";
         }
         return (silent.size() == all ? "No node answers." : silent.size() + " of " + all + " nodes do not answer.")
-                + " They may only be busy: try again. " + toStart("If this lasts, restart ", silent, needed - answering)
+                + " They may only be busy, or unreachable from here: try again, also on the host of a node. "
+                + toStart("If it is the same there, restart ", silent, needed - answering)
                 + " Without a majority no lock is granted or released, and no lease expires.";
     }
 
+    /**
+     * {@return the nodes that count for the majority} If a node has named the members, a silent endpoint without an id
+     * is another address of one of them, or of none.
+     */
+    static List<Node> members(ClusterStatus status) {
+        boolean areKnown = status.nodes().stream().anyMatch(Node::isReachable);
+        return status.nodes().stream()
+                .filter(node -> !areKnown || node.isReachable() || !node.id().equals(node.endpoint()))
+                .toList();
+    }
+
     private static String lessSafe(List<Node> silent, int spare) {
+        if (silent.stream().allMatch(ClusterProblems::isRefusingThisClient)) {
+            return "The cluster has a leader, but this client cannot ask " + names(silent, " and ") + ".";
+        }
         if (spare < 0) {
             return names(silent, " and ")
                     + " do not answer this client, and yet the cluster has a leader: they are slow,"

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
         description = "Shows what is wrong with a cluster or a machine, and what to do.",
         footer = {
             "",
-            "Checks majority, nodes, disks, clocks and certificates, and shows locks that are held long while others"
+            "Checks majority, nodes, disks, clocks and certificates, and shows deadlocks and locks that are held long while others"
                     + " wait. Changes nothing.",
             "With --config, it needs no cluster: it checks whether a node with this configuration can start here.",
             "Exit code: 0 nothing needs attention, 1 something does, 2 bad configuration, 3 no leader.",
@@ -64,6 +64,13 @@ public final class DoctorCommand extends ClientCommand {
         return findings.stream().filter(it -> it.state() == State.PROBLEM).count();
     }
 
+    private static List<String> unknown(List<Finding> findings) {
+        return findings.stream()
+                .filter(it -> it.state() == State.UNKNOWN)
+                .map(Finding::check)
+                .toList();
+    }
+
     private static ExitCode exitCode(List<Finding> findings) {
         return problems(findings) == 0 ? ExitCode.YES : ExitCode.NO;
     }
@@ -73,6 +80,10 @@ public final class DoctorCommand extends ClientCommand {
         StringBuilder text = new StringBuilder(subject).append(": ");
         text.append(problems == 0 ? "nothing" : problems == 1 ? "1 check" : problems + " checks");
         text.append(problems <= 1 ? " needs attention" : " need attention");
+        List<String> unknown = unknown(findings);
+        if (!unknown.isEmpty()) {
+            text.append(" as far as is known; not checked: ").append(String.join(", ", unknown));
+        }
         for (Finding finding : findings) {
             text.append(String.format(
                     Locale.ROOT, "%n%-8s %-13s ", finding.state().name().toLowerCase(Locale.ROOT), finding.check()));
@@ -99,6 +110,7 @@ public final class DoctorCommand extends ClientCommand {
                                         .put("state", it.state().name())
                                         .put("messages", it.messages())
                                         .put("next", it.next()))
-                                .toList());
+                                .toList())
+                .put("notChecked", unknown(findings));
     }
 }

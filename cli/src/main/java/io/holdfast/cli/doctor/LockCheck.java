@@ -1,6 +1,7 @@
 package io.holdfast.cli.doctor;
 
 import io.holdfast.cli.output.Durations;
+import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.ShellWords;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
@@ -9,12 +10,13 @@ import io.holdfast.client.LockInfo;
 import io.holdfast.client.WaitEdge;
 import io.holdfast.client.WaitGraph;
 import io.holdfast.client.Waiter;
+import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Finds the locks that are held longest while others wait for them. */
+/** Finds a deadlock, or else the locks that are held longest while others wait for them. */
 final class LockCheck {
     private static final int SHOWN = 3;
 
@@ -32,6 +34,10 @@ final class LockCheck {
     Finding check() throws InterruptedException {
         try {
             WaitGraph graph = client.inspect().waits();
+            List<WaitEdge> cycle = WaitCycle.in(graph.edges());
+            if (!cycle.isEmpty()) {
+                return deadlock(cycle);
+            }
             List<String> names =
                     graph.edges().stream().map(WaitEdge::name).distinct().toList();
             List<LockInfo> blocked = new ArrayList<>();
@@ -49,17 +55,18 @@ final class LockCheck {
     }
 
     private Finding finding(List<LockInfo> blocked, int locks, boolean isCut) {
-        if (blocked.isEmpty()) {
-            return Finding.ok("locks", "no client waits for a lock");
+        if (locks == 0) {
+            return Finding.ok("locks", "no client waits for another one");
         }
         List<String> messages = new ArrayList<>();
         List<String> next = new ArrayList<>();
         for (LockInfo lock : blocked.subList(0, Math.min(SHOWN, blocked.size()))) {
             messages.add(describe(lock));
-            next.add(revoke(lock));
+            next.add(get(lock.name()));
         }
-        if (blocked.size() > SHOWN || isCut) {
-            messages.add("clients wait for " + locks + (isCut ? " or more" : "") + " locks in all");
+        if (locks > messages.size() || isCut) {
+            messages.add("clients wait for " + locks + (isCut ? " or more" : "") + (locks == 1 ? " lock" : " locks")
+                    + " in all");
             next.add(ShellWords.program() + " waits" + options);
         }
         return new Finding("locks", Finding.State.NOTE, messages, next);
@@ -79,16 +86,20 @@ final class LockCheck {
         String waiting = lock.waiterCount() == 1
                 ? "1 client has waited for " + Durations.text(longest)
                 : lock.waiterCount() + " clients wait, the first for " + Durations.text(longest);
-        return lock.name() + " is held by " + owner + " for " + Durations.text(holder.held()) + "; " + waiting;
+        return InvisibleCharacters.showName(lock.name()) + " is held by " + owner + " for "
+                + Durations.text(holder.held()) + "; " + waiting;
     }
 
-    /** {@return the command that revokes the lock from the holder that is shown, but not from a later one} */
-    private String revoke(LockInfo lock) {
-        return ShellWords.program() + " revoke " + ShellWords.quoted(lock.name()) + " --if-token "
-                + oldest(lock).token() + " --reason " + ShellWords.quoted("blocks " + count(lock)) + " --yes" + options;
+    private Finding deadlock(List<WaitEdge> cycle) {
+        List<String> messages = new ArrayList<>();
+        messages.add("deadlock: these clients wait for each other until one of them releases a lock or gives up");
+        cycle.forEach(edge -> messages.add(LockText.edge(edge)));
+        return Finding.of(
+                "locks", messages, cycle.stream().map(edge -> get(edge.name())).toList(), "");
     }
 
-    private static String count(LockInfo lock) {
-        return lock.waiterCount() == 1 ? "1 waiting client" : lock.waiterCount() + " waiting clients";
+    /** {@return a command that changes nothing: only a person can tell whether a holder is stuck or at work} */
+    private String get(String name) {
+        return ShellWords.program() + " get " + ShellWords.quoted(name) + options;
     }
 }

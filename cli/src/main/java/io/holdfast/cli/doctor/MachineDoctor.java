@@ -86,6 +86,7 @@ final class MachineDoctor {
                 isUsable
                         ? DiskCheck.check(config.data(), config.get(ConfigKeys.DISK_RESERVE))
                         : Finding.unknown("disk", "not checked: the folder cannot be used"));
+        PortChecks.loopbackName(config).ifPresent(problem -> findings.add(Finding.problem("address", problem)));
         findings.add(members(config));
         return new Report(true, findings);
     }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
             "Press q to quit. If the output is not a terminal, or with -o json, the command prints one overview and"
                     + " ends. It needs no leader.",
             "With -o json: the fields of 'cluster status', locks, sessions, longestQueues[] and"
-                    + " longestHeld[] (locks as 'list' shows them, without waiters[]).",
+                    + " longestHeld[] (locks as 'list' shows them, without waiters[]; null, with locksProblem, if they cannot be read).",
             "Exit code: 0 the cluster has a leader, 3 it has none.",
             "",
             "Examples:",

@@ -24,6 +24,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What {@code holdfast top} shows: the nodes, and the locks that matter most.
@@ -82,8 +83,14 @@ record TopOverview(
         return ClusterCommand.json(status)
                 .put("locks", used("locks").isPresent() ? used("locks").getAsInt() : null)
                 .put("sessions", used("sessions").isPresent() ? used("sessions").getAsInt() : null)
-                .put("longestQueues", longestQueues.stream().map(LockJson::lock).toList())
-                .put("longestHeld", longestHeld.stream().map(LockJson::lock).toList());
+                .put("longestQueues", json(longestQueues))
+                .put("longestHeld", json(longestHeld))
+                .putUnlessEmpty("locksProblem", problem);
+    }
+
+    /** {@return null if the locks could not be read, because an empty list would say that there are none} */
+    private @Nullable List<JsonObject> json(List<LockInfo> locks) {
+        return problem.isEmpty() ? locks.stream().map(LockJson::lock).toList() : null;
     }
 
     /**
@@ -129,9 +136,11 @@ record TopOverview(
         long millis =
                 before.map(it -> Duration.between(it.time, time).toMillis()).orElse(0L);
         long entries = logIndex() - before.map(TopOverview::logIndex).orElse(0L);
-        return millis <= 0 || entries < 0
-                ? ""
-                : String.format(Locale.ROOT, ", %,d log entries per second", Math.round(entries * 1_000.0 / millis));
+        if (millis <= 0 || entries < 0 || logIndex() < 0 || before.orElseThrow().logIndex() < 0) {
+            return "";
+        }
+        long rate = Math.round(entries * 1_000.0 / millis);
+        return String.format(Locale.ROOT, ", %,d log %s per second", rate, rate == 1 ? "entry" : "entries");
     }
 
     /** {@return the log index of the node that is furthest ahead} */
@@ -157,7 +166,7 @@ record TopOverview(
         return TextTable.of(NODE_HEADS, rows).lines().toList();
     }
 
-    private static List<String> table(String head, List<LockInfo> locks, int rows, int width, String none) {
+    private List<String> table(String head, List<LockInfo> locks, int rows, int width, String none) {
         List<String> heads =
                 List.of(head + " ".repeat(NAME_WIDTH - head.length()), "WAITING", "HELD", "EXPIRES", "HOLDER");
         int spare = width - NARROWEST;
@@ -166,7 +175,7 @@ record TopOverview(
                 .map(lock -> {
                     Optional<Holder> holder = lock.holders().stream().max(Comparator.comparing(Holder::held));
                     return List.of(
-                            TextTable.cut(InvisibleCharacters.escape(lock.name()), NAME_WIDTH + spare / 2),
+                            TextTable.cut(InvisibleCharacters.showName(lock.name()), NAME_WIDTH + spare / 2),
                             Integer.toString(lock.waiterCount()),
                             holder.map(it -> Durations.text(it.held())).orElse(""),
                             holder.map(it -> it.canExpire() ? Durations.text(it.remaining()) : "never")
@@ -178,7 +187,7 @@ record TopOverview(
         List<String> lines = new ArrayList<>(TextTable.of(heads, cells).lines().toList());
         if (cells.isEmpty()) {
             lines.set(0, head);
-            lines.add(none);
+            lines.add(problem.isEmpty() ? none : "not known");
         }
         return lines;
     }

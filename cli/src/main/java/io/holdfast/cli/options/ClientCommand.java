@@ -2,6 +2,7 @@ package io.holdfast.cli.options;
 
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
+import io.holdfast.cli.output.Printer;
 import io.holdfast.client.HoldfastClient;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
@@ -37,5 +38,12 @@ public abstract class ClientCommand implements Callable<ExitCode> {
     /** Prints one result in the form that the user asked for, and succeeds. */
     protected final ExitCode print(JsonObject json, String text) {
         return output.print(json, text);
+    }
+
+    /** Tells people what the command has changed, on stderr. Scripts that read JSON get nothing. */
+    protected final void explain(String text) {
+        if (!isJson()) {
+            Printer.note(text);
+        }
     }
 }

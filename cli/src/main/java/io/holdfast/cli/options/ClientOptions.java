@@ -8,6 +8,7 @@ import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.ClientTls;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.protocol.InvisibleCharacters;
+import io.holdfast.protocol.Loopback;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -75,6 +76,10 @@ public final class ClientOptions {
     private @Nullable Path accessTokenFile;
 
     public HoldfastClient client() {
+        requireValue("tls-ca", tlsCa, "HOLDFAST_TLS_CA");
+        requireValue("tls-certificate", tlsCertificate, "HOLDFAST_TLS_CERTIFICATE");
+        requireValue("tls-key", tlsKey, "HOLDFAST_TLS_KEY");
+        requireValue("access-token-file", accessTokenFile, "HOLDFAST_ACCESS_TOKEN_FILE");
         List<String> nodes = endpoints(endpoints, System.getenv("HOLDFAST_ENDPOINTS"));
         if (isLocal() && isStopped(nodes)) {
             Printer.note("the cluster on this machine does not run; start it with '" + ShellWords.program() + " up'");
@@ -88,8 +93,17 @@ public final class ClientOptions {
         }
         ClientBuilder client = HoldfastClient.builder().endpoints(nodes).timeout(timeout);
         tls().ifPresent(client::tls);
-        addAccessToken(client);
+        if (addAccessToken(client) && tls().isEmpty() && !Loopback.isAll(nodes)) {
+            Printer.note("warning: the access token is sent without encryption; add --tls-ca");
+        }
         return client.build();
+    }
+
+    /** Refuses an empty option: a script has probably failed to set a variable, and would run without protection. */
+    private static void requireValue(String option, @Nullable Object value, String variable) {
+        if (value != null && value.toString().isBlank() && !value.toString().equals(System.getenv(variable))) {
+            throw CommandFailure.usage(option, "--" + option + " is empty: name a file, or leave the option out");
+        }
     }
 
     /** {@return these options for another command line, after a space; empty if the defaults are enough} */
@@ -152,15 +166,13 @@ public final class ClientOptions {
         return Optional.ofNullable(file).filter(path -> !path.toString().isBlank());
     }
 
-    private void addAccessToken(ClientBuilder client) {
+    /** {@return whether there is a token} */
+    private boolean addAccessToken(ClientBuilder client) {
         Optional<Path> file = named(accessTokenFile);
-        if (file.isPresent()) {
-            client.accessTokenFile(file.get());
-        } else {
-            Optional.ofNullable(System.getenv("HOLDFAST_ACCESS_TOKEN"))
-                    .filter(text -> !text.isBlank())
-                    .ifPresent(client::accessToken);
-        }
+        Optional<String> token =
+                Optional.ofNullable(System.getenv("HOLDFAST_ACCESS_TOKEN")).filter(text -> !text.isBlank());
+        file.ifPresentOrElse(client::accessTokenFile, () -> token.ifPresent(client::accessToken));
+        return file.isPresent() || token.isPresent();
     }
 
     /**

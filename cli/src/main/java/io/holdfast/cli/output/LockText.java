@@ -104,7 +104,9 @@ public final class LockText {
         }
         text.append(queue(lock.waiters()));
         if (lock.waiterCount() > lock.waiters().size()) {
-            text.append("\n  … ").append(lock.waiterCount()).append(" waiting clients in all");
+            text.append("\n  … ")
+                    .append(lock.waiterCount())
+                    .append(lock.waiterCount() == 1 ? " waiting client" : " waiting clients in all");
         }
         return text.toString();
     }

@@ -11,6 +11,7 @@ import io.holdfast.server.backup.BackupReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,6 +45,8 @@ class NewBackupFileTest {
 
         assertThat(BackupReader.verify(file).facts().index()).isEqualTo(42);
         assertThat(names()).containsExactly("monday.zip");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                .isEqualTo("rw-------");
     }
 
     @Test

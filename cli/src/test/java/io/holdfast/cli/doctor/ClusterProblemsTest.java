@@ -45,7 +45,7 @@ class ClusterProblemsTest {
     void nodes_that_do_not_answer_in_time_may_only_be_busy() {
         assertThat(last(problems("", up("n1"), down("n2", LATE), down("n3", REFUSED))))
                 .isEqualTo(
-                        "2 of 3 nodes do not answer. They may only be busy: try again. If this lasts, restart n2 or n3."
+                        "2 of 3 nodes do not answer. They may only be busy, or unreachable from here: try again, also on the host of a node. If it is the same there, restart n2 or n3."
                                 + " Without a majority no lock is granted or released, and no lease expires.");
         assertThat(last(problems("n1", up("n1"), down("n2", LATE), down("n3", LATE))))
                 .isEqualTo("n2 and n3 do not answer this client, and yet the cluster has a leader: they are slow, or"
@@ -57,6 +57,25 @@ class ClusterProblemsTest {
         NodeTrouble denied = new NodeTrouble("ACCESS_DENIED", "access denied");
         assertThat(last(problems("", down("n1", denied), down("n2", denied), down("n3", denied))))
                 .isEqualTo("It is not known whether the cluster works: 3 of 3 nodes cannot be asked by this client.");
+    }
+
+    @Test
+    void nodes_that_this_client_cannot_ask_are_never_to_be_restarted() {
+        for (String kind : List.of("UNREACHABLE", "TLS_REQUIRED", "CERTIFICATE_REQUIRED", "OTHER_ADDRESS")) {
+            NodeTrouble why = new NodeTrouble(kind, "a reason");
+            assertThat(last(problems("", down("n1", why), down("n2", why), down("n3", why))))
+                    .startsWith("It is not known whether the cluster works");
+            assertThat(last(problems("n1", up("n1"), up("n2"), down("n3", why))))
+                    .isEqualTo("The cluster has a leader, but this client cannot ask n3.");
+        }
+    }
+
+    @Test
+    void an_endpoint_of_no_known_member_does_not_count_for_the_majority() {
+        NodeHealth health = new NodeHealth(false, List.of(REFUSED));
+        Node stray = new Node("old:1", "old:1", "UNKNOWN", false, -1, "", 0, "", 0, 0, "", health);
+
+        assertThat(problems("n1", up("n1"), up("n2"), up("n3"), stray)).containsExactly("old:1: connection refused");
     }
 
     @Test

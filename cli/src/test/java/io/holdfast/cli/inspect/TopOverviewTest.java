@@ -49,6 +49,23 @@ final class TopOverviewTest {
         assertThat(overview.text(Optional.of(before), SMALL)).contains(", 2,500 log entries per second");
     }
 
+    @Test
+    void locks_that_cannot_be_read_are_not_shown_as_none() {
+        TopOverview refused = new TopOverview(status(true), List.of(), List.of(), List.of(), "denied", Instant.EPOCH);
+
+        assertThat(refused.text(Optional.empty(), SMALL))
+                .contains("denied", "not known")
+                .doesNotContain("no lock is held", "no client waits");
+        assertThat(refused.json().toString()).contains("\"longestHeld\":null,\"locksProblem\":\"denied\"");
+    }
+
+    @Test
+    void one_entry_per_second_is_singular() {
+        assertThat(overview(status(true, 1_001), List.of(), 1)
+                        .text(Optional.of(overview(status(true), List.of(), 0)), SMALL))
+                .contains(", 1 log entry per second");
+    }
+
     private static TopOverview overview(ClusterStatus status, List<LockInfo> locks, int second) {
         List<LimitInfo> limits =
                 List.of(new LimitInfo("locks", 100, 100, 100, OptionalInt.of(locks.size()), Optional.empty()));

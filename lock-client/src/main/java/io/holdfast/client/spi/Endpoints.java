@@ -70,6 +70,24 @@ public interface Endpoints extends AutoCloseable {
         return Optional.empty();
     }
 
+    /**
+     * A difference between the TLS settings of a node and those of this client.
+     *
+     * @param kind its name in capitals, as in the status of a cluster
+     * @param message what is wrong, and what to set
+     */
+    record TlsMismatch(String kind, String message) {}
+
+    /**
+     * Finds out whether a node closes connections because of TLS. Can block for some seconds.
+     *
+     * @param endpoint host:port
+     * @return the difference; empty if none was found
+     */
+    default Optional<TlsMismatch> diagnoseTls(String endpoint) {
+        return Optional.empty();
+    }
+
     @Override
     void close();
 }

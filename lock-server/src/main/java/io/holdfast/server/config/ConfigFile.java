@@ -114,6 +114,11 @@ public final class ConfigFile {
     }
 
     private <T> void readValue(ConfigKey<T> key) {
+        // A template whose variable is not set must not switch protection off.
+        boolean isProtection = key.name().matches("tls\\..*|access\\.tokens|.*\\.password-file");
+        if (isProtection && !top.isSet(key.name()) && top.find(key.name()).isPresent()) {
+            top.report(top.lineOf(key.name()), key.name(), "has no value; it must be " + key.limit());
+        }
         top.read(key).or(key::defaultValue).ifPresent(value -> values.put(key.name(), resolve(key, value)));
     }
 

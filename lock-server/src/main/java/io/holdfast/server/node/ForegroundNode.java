@@ -5,13 +5,16 @@ import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ServerConfig;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.security.Security;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +34,12 @@ public final class ForegroundNode {
     /** After this time the process ends anyway. Everything that was acknowledged is on disk. */
     private static final Duration STOP_TIMEOUT = Duration.ofMillis(4_500);
 
+    /** How long a node waits for its own name or address. After that, the configuration is probably wrong. */
+    private static final Duration ADDRESS_TIMEOUT = Duration.ofMinutes(2);
+
+    private static final long ADDRESS_POLL_MILLIS = 1_000;
+
+    private final Duration addressTimeout;
     private final PrintStream err;
     private final IntConsumer halt;
     private final BlockingQueue<Ending> endings = new LinkedBlockingQueue<>();
@@ -39,6 +48,11 @@ public final class ForegroundNode {
     private final AtomicInteger signals = new AtomicInteger();
 
     ForegroundNode(PrintStream err, IntConsumer halt) {
+        this(err, halt, ADDRESS_TIMEOUT);
+    }
+
+    ForegroundNode(PrintStream err, IntConsumer halt, Duration addressTimeout) {
+        this.addressTimeout = addressTimeout;
         this.err = err;
         this.halt = halt;
     }
@@ -61,6 +75,8 @@ public final class ForegroundNode {
      * @throws InterruptedException if interrupted; the node is stopped in this case
      */
     public static int run(Path file, boolean rejoin, PrintStream err, StopSignals signals) throws InterruptedException {
+        // The JVM remembers a failed lookup for 10 s by default. It reads this setting before its first lookup.
+        Security.setProperty("networkaddress.cache.negative.ttl", "1");
         PlainLog.install();
         return new ForegroundNode(err, Runtime.getRuntime()::halt).run(file, rejoin, signals);
     }
@@ -70,12 +86,15 @@ public final class ForegroundNode {
      *
      * @param file the configuration
      * @param out receives one line if the configuration is valid
-     * @param err receives all problems
+     * @param err receives all problems, and warnings about the addresses of the node
      * @return the exit code of the process
      */
     public static int check(Path file, PrintStream out, PrintStream err) {
         try {
             ServerConfig config = StartCheck.configuration(file);
+            // Only warnings, because the file can be checked on another machine than that of the node.
+            Stream.concat(PortChecks.missingAddresses(config).stream(), PortChecks.loopbackName(config).stream())
+                    .forEach(problem -> err.println("holdfast: warning: " + problem));
             int members = config.members().size();
             out.println(config.file() + " is valid: node " + config.node() + " of cluster " + config.cluster()
                     + ", with " + members + (members == 1 ? " member" : " members"));
@@ -98,7 +117,11 @@ public final class ForegroundNode {
             if (rejoin) {
                 moveAside(config);
             }
-            node = Node.start(config, reason -> endings.add(new Ending.Failure(reason)));
+            Optional<Node> started = start(config);
+            if (started.isEmpty()) {
+                return STOPPED;
+            }
+            node = started.get();
         } catch (ConfigException | StartException e) {
             print(e, err);
             return NOT_STARTED;
@@ -113,6 +136,29 @@ public final class ForegroundNode {
             throw e;
         } finally {
             forget(hook);
+        }
+    }
+
+    /** {@return the node, as soon as this machine has its name and address; empty if a signal has ended the wait} */
+    private Optional<Node> start(ServerConfig config) throws StartException, InterruptedException {
+        long end = System.nanoTime() + addressTimeout.toNanos();
+        for (boolean isFirst = true; ; isFirst = false) {
+            try {
+                return Optional.of(Node.start(config, reason -> endings.add(new Ending.Failure(reason))));
+            } catch (StartException e) {
+                if (!e.isAddressMissing() || System.nanoTime() - end >= 0) {
+                    throw e;
+                }
+                if (isFirst) {
+                    LOG.warn(
+                            "Waiting up to {} s for the name or address of this node; check its spelling: {}",
+                            addressTimeout.toSeconds(),
+                            String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
+                }
+            }
+            if (endings.poll(ADDRESS_POLL_MILLIS, TimeUnit.MILLISECONDS) != null) {
+                return Optional.empty();
+            }
         }
     }
 

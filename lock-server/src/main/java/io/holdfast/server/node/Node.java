@@ -173,10 +173,14 @@ public final class Node implements AutoCloseable {
         DoorSecurity security = StartCheck.security(config);
         DataFolder folder = DataFolder.open(config);
         // Checked first, because a later attempt to listen has a less helpful error.
+        // In this order: a name that appears between the two checks must not look like another problem.
+        List<String> missing = PortChecks.missingAddresses(config);
         List<String> problems = PortChecks.problems(config);
         if (!problems.isEmpty()) {
             release(folder);
-            throw new StartException(config.file() + ": " + String.join("\n" + config.file() + ": ", problems));
+            throw new StartException(
+                    config.file() + ": " + String.join("\n" + config.file() + ": ", problems),
+                    missing.containsAll(problems));
         }
         try {
             security.access().audit().open();
@@ -244,6 +248,8 @@ public final class Node implements AutoCloseable {
         openHttp(statusPages);
         var unused = timer.scheduleWithFixedDelay(
                 () -> maintainSafely(started, permissions), 0, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
+        PortChecks.loopbackName(config)
+                .ifPresent(problem -> LOG.warn("Other hosts cannot reach this node: {}", problem));
         encryptionProblems().forEach(problem -> LOG.warn("The ports are not secure: {}", problem.message()));
         LOG.info(
                 "Node {} of cluster {} listens on {} for clients and on {} for Raft; its data is in {}",

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Checks whether a node can listen on its ports, and explains why not. */
 public final class PortChecks {
@@ -27,6 +28,35 @@ public final class PortChecks {
                 .forEach((key, address) -> tryToListen(address)
                         .ifPresent(e -> problems.add(explain(origin(config.self(), key, address), address, e))));
         return problems;
+    }
+
+    /** {@return those {@link #problems} that a name or address causes which this machine does not have now} */
+    static List<String> missingAddresses(ServerConfig config) {
+        List<String> problems = new ArrayList<>();
+        config.listening()
+                .forEach((key, address) -> tryToListen(new HostPort(address.host(), 0))
+                        .ifPresent(e -> problems.add(explain(origin(config.self(), key, address), address, e))));
+        return problems;
+    }
+
+    /**
+     * Checks that other members can reach a node. Debian and Ubuntu map the name of the host to 127.0.1.1.
+     *
+     * @param config the node
+     * @return the problem if it listens on a loopback address under its own name, and another member is elsewhere
+     */
+    public static Optional<String> loopbackName(ServerConfig config) {
+        MemberConfig self = config.self();
+        return Stream.of(self.raft(), self.client())
+                .filter(address -> config.listening().containsValue(address) && address.isLoopback())
+                .findFirst()
+                .filter(address -> config.members().stream()
+                        .anyMatch(
+                                member -> !member.equals(self) && !member.raft().isLoopback()))
+                .map(address ->
+                        address.host() + " is a loopback address on this machine, but other members are on other"
+                                + " hosts. Correct the name in /etc/hosts or in members, or set bind.client and bind.raft to"
+                                + " addresses that they reach");
     }
 
     /** {@return the place in the configuration file that sets an address} */

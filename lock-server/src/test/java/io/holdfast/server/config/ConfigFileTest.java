@@ -108,6 +108,14 @@ class ConfigFileTest {
         assertThat(config.get(ConfigKeys.BIND_RAFT).port()).isEqualTo(7411);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"tls:\n  client-ca:", "tls:\n  raft:", "access:\n  tokens:"})
+    void a_security_setting_without_a_value_is_refused(String keys) throws Exception {
+        assertThat(problems(MINIMAL + keys + "\n"))
+                .singleElement()
+                .satisfies(problem -> assertThat(problem.message()).contains(" has no value; it must be "));
+    }
+
     @Test
     void the_longest_step_of_lease_time_follows_the_interval() throws Exception {
         assertThat(load(MINIMAL + "tick: {max-interval: 4s}\n").get(ConfigKeys.TICK_MAX_STEP))

@@ -9,10 +9,13 @@ import io.holdfast.server.config.ServerConfig;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -110,6 +113,34 @@ class ForegroundNodeIT {
         CompletableFuture.anyOf(first, second).get();
         DataFolder.open(config).close();
         assertThat(CompletableFuture.allOf(first, second)).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void a_node_waits_for_its_address_until_a_signal_or_the_time_limit() throws Exception {
+        Path file = TestNode.file(root, "n1", root.resolve("data"));
+        // A test network (RFC 5737), which no machine has.
+        Files.writeString(file, "bind: {client: '192.0.2.1:7401'}\n", StandardOpenOption.APPEND);
+        PrintStream errors = new PrintStream(err, true, UTF_8);
+
+        assertThat(process.run(file, false, handler -> handler.accept("TERM"))).isZero();
+        assertThat(err.toString(UTF_8)).isEmpty();
+
+        assertThat(new ForegroundNode(errors, halts::add, Duration.ofMillis(1)).run(file, false, handler -> {}))
+                .isEqualTo(2);
+        assertThat(err.toString(UTF_8)).contains("this machine has no address 192.0.2.1");
+
+        assertThat(ForegroundNode.check(file, errors, errors)).isZero();
+        assertThat(err.toString(UTF_8)).contains("warning: port 7401 (bind.client, 192.0.2.1:7401) cannot be used");
+    }
+
+    @Test
+    void a_node_does_not_wait_for_a_port_that_is_in_use() throws Exception {
+        ServerConfig config = TestNode.config(root, "n1", root.resolve("data"));
+        try (ServerSocket other =
+                new ServerSocket(config.get(ConfigKeys.BIND_CLIENT).port(), 1, InetAddress.getLoopbackAddress())) {
+            assertThat(other.isBound()).isTrue();
+            assertThat(run(config.file(), false)).succeedsWithin(PATIENCE).isEqualTo(2);
+        }
     }
 
     private CompletableFuture<Integer> run(Path file, boolean rejoin) {

@@ -37,8 +37,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -105,6 +107,8 @@ public final class LockStateMachine extends BaseStateMachine {
 
     // Term of the last list of members in the log. Only the applying thread uses it.
     private long configurationTerm;
+
+    private final MemberLog memberLog = new MemberLog();
 
     /**
      * Creates a state machine with an empty lock table.
@@ -373,6 +377,15 @@ public final class LockStateMachine extends BaseStateMachine {
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {
         configurationTerm = term;
         RaftTrace.applied(TermIndex.valueOf(term, index), configuration);
+        // While there are old members too, the change is not complete.
+        List<RaftPeerProto> members =
+                configuration.getOldPeersCount() > 0 ? configuration.getOldPeersList() : configuration.getPeersList();
+        memberLog.membersAre(
+                index, members.stream().map(peer -> peer.getId().toStringUtf8()).collect(Collectors.toSet()));
+    }
+
+    MemberLog memberLog() {
+        return memberLog;
     }
 
     /** Is called on the applying thread after the first entry of a new leader, which contains the members. */

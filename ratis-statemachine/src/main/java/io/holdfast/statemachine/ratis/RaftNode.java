@@ -32,8 +32,10 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.LeaderInfoProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -486,6 +488,27 @@ public final class RaftNode implements AutoCloseable {
         leaderWatch.poll();
         if (waiting().isEmpty()) {
             removal.poll();
+            stateMachine.memberLog().followersAre(silenceOfFollowers());
+        }
+    }
+
+    /** {@return the time in ms since each follower has answered; empty unless this node is the leader} */
+    private Map<String, Long> silenceOfFollowers() {
+        try {
+            return server
+                    .getDivision(groupId)
+                    .getInfo()
+                    .getRoleInfoProto()
+                    .getLeaderInfo()
+                    .getFollowerInfoList()
+                    .stream()
+                    .collect(Collectors.toMap(
+                            follower -> follower.getId().getId().toStringUtf8(),
+                            ServerRpcProto::getLastRpcElapsedTimeMs,
+                            Math::min));
+        } catch (IOException e) {
+            LOG.debug("Raft is closed", e);
+            return Map.of();
         }
     }
 

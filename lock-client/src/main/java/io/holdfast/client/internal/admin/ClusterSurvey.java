@@ -7,16 +7,19 @@ import io.holdfast.client.NodeClock;
 import io.holdfast.client.NodeHealth;
 import io.holdfast.client.NodeTrouble;
 import io.holdfast.client.internal.connect.Router;
+import io.holdfast.client.internal.protocol.CallFailure;
 import io.holdfast.client.internal.protocol.ResponseReader;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.v1.GetNodeStatusResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -148,7 +151,7 @@ public final class ClusterSurvey {
     private Map<String, Answer> askAll(boolean withDigest) {
         Map<String, Answer> answers = ask(withDigest);
         // The first answers may have named more members.
-        return router.endpoints().size() > answers.size() ? ask(withDigest) : answers;
+        return answers.keySet().containsAll(router.endpoints()) ? answers : ask(withDigest);
     }
 
     private Map<String, Answer> ask(boolean withDigest) {
@@ -177,8 +180,13 @@ public final class ClusterSurvey {
             return new Answer(Optional.of(status), Optional.empty(), sent, clock.nanoTime());
         } catch (StatusRuntimeException e) {
             Duration waited = Duration.ofNanos(clock.nanoTime() - sent.nanos());
-            return new Answer(
-                    Optional.empty(), Optional.of(UnreachableNode.trouble(endpoint, e, waited)), sent, sent.nanos());
+            NodeTrouble trouble = UnreachableNode.trouble(endpoint, e, waited);
+            if (CallFailure.of(e).isBrokenConnection()) {
+                trouble = router.diagnoseTls(endpoint)
+                        .map(it -> new NodeTrouble(it.kind(), it.message()))
+                        .orElse(trouble);
+            }
+            return new Answer(Optional.empty(), Optional.of(trouble), sent, sent.nanos());
         }
     }
 
@@ -191,7 +199,70 @@ public final class ClusterSurvey {
                 <= 1;
     }
 
-    private ClusterStatus status(Map<String, Answer> answers) {
+    /** {@return one answer for each node, although a node can have several endpoints} */
+    private Map<String, Answer> onePerNode(Map<String, Answer> answers) {
+        Map<String, Answer> distinct = new TreeMap<>();
+        Set<String> ids = new HashSet<>();
+        answers.forEach((endpoint, answer) -> answer.status().ifPresent(status -> {
+            if (ids.add(status.getNodeId())) {
+                distinct.put(endpoint, answer);
+            }
+        }));
+        answers.forEach((endpoint, answer) -> {
+            if (answer.status().isEmpty() && ids.add(router.idOf(endpoint).orElse(endpoint))) {
+                distinct.put(endpoint, answer);
+            }
+        });
+        return distinct;
+    }
+
+    /**
+     * {@return whether the addresses that the members announce are of no use to this client} That is so if no running
+     * node answers at its own. Silence at the address of another member then does not mean that it is down.
+     */
+    private boolean isOutside(Map<String, Answer> answers) {
+        Map<String, String> idByAnnounced = new TreeMap<>();
+        for (Map.Entry<String, Answer> entry : answers.entrySet()) {
+            for (GetNodeStatusResponse status :
+                    entry.getValue().status().stream().toList()) {
+                status.getMembersList().stream()
+                        .filter(member -> member.getNodeId().equals(status.getNodeId()))
+                        .forEach(member -> idByAnnounced.put(member.getEndpoint(), member.getNodeId()));
+                if (status.getNodeId().equals(idByAnnounced.get(entry.getKey()))) {
+                    return false;
+                }
+            }
+        }
+        try {
+            return !idByAnnounced.isEmpty()
+                    && ask(List.copyOf(idByAnnounced.keySet()), endpoint -> router.statusOf(endpoint, false))
+                            .values()
+                            .stream()
+                            .allMatch(answer -> answer.status().isEmpty());
+        } catch (HoldfastException.InvalidArgument e) {
+            return true; // they lead to another cluster
+        }
+    }
+
+    private ClusterStatus status(Map<String, Answer> all) {
+        Map<String, Answer> answers = onePerNode(all);
+        List<String> silentMembers = answers.entrySet().stream()
+                .filter(entry -> entry.getValue().status().isEmpty() && !router.isConfigured(entry.getKey()))
+                .map(Map.Entry::getKey)
+                .toList();
+        Set<String> notAsked = new HashSet<>();
+        if (!silentMembers.isEmpty() && isOutside(answers)) {
+            for (String endpoint : silentMembers) {
+                router.idOf(endpoint).ifPresent(notAsked::add);
+                answers.computeIfPresent(
+                        endpoint,
+                        (key, answer) -> new Answer(
+                                Optional.empty(),
+                                Optional.of(UnreachableNode.otherAddress(endpoint)),
+                                answer.sent(),
+                                answer.receivedNanos()));
+            }
+        }
         List<ClusterStatus.Node> nodes = new ArrayList<>();
         Optional<String> leader = Optional.empty();
         String cluster = "";
@@ -205,6 +276,10 @@ public final class ClusterSurvey {
                 // A former leader may not know about the new one. The one with the greater term is right.
                 if (answer.getLeaderReady() && answer.getTerm() >= term) {
                     leader = Optional.of(answer.getNodeId());
+                }
+                // A follower that serves has heard from its leader just now.
+                if (answer.getServing() && notAsked.contains(answer.getLeaderId()) && answer.getTerm() >= term) {
+                    leader = Optional.of(answer.getLeaderId());
                 }
                 if (clusterId.isEmpty() || leader.equals(Optional.of(answer.getNodeId()))) {
                     clusterId = answer.getClusterId();

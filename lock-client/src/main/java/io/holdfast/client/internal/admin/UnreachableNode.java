@@ -6,6 +6,7 @@ import io.holdfast.client.NodeTrouble;
 import io.holdfast.client.internal.protocol.CallFailure;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
+import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Optional;
@@ -40,6 +41,14 @@ final class UnreachableNode {
         return new NodeTrouble("UNREACHABLE", "no answer: " + answer.message());
     }
 
+    /** Explains a member that this client knows only by an address for other machines. */
+    static NodeTrouble otherAddress(String announced) {
+        return new NodeTrouble(
+                "OTHER_ADDRESS",
+                "its state is not known: the members use addresses such as " + announced
+                        + ", which this client does not reach. Give the client an endpoint of each node");
+    }
+
     private static Optional<NodeTrouble> known(String endpoint, Throwable cause) {
         String host = endpoint.substring(0, endpoint.lastIndexOf(':'));
         String message = String.valueOf(cause.getMessage());
@@ -59,7 +68,8 @@ final class UnreachableNode {
         if (cause instanceof SSLPeerUnverifiedException) {
             return trouble("CERTIFICATE_NOT_TRUSTED", "its certificate is not for " + host + ": " + message);
         }
-        return cause instanceof SSLException
+        // An exception of the socket inside one of TLS says nothing about certificates.
+        return cause instanceof SSLException && !(CallFailure.rootCause(cause) instanceof SocketException)
                 ? tls(String.valueOf(CallFailure.rootCause(cause).getMessage()))
                 : Optional.empty();
     }
@@ -69,7 +79,10 @@ final class UnreachableNode {
             return trouble("NOT_ENCRYPTED", "its port is not encrypted, but this client uses TLS");
         }
         return message.contains("certificate_required") || message.contains("bad_certificate")
-                ? trouble("CERTIFICATE_REQUIRED", "it refuses this client's certificate, or asks for one: " + message)
+                ? trouble(
+                        "CERTIFICATE_REQUIRED",
+                        "it refuses this client's certificate, or asks for one: " + message
+                                + "; check --tls-certificate and --tls-key")
                 : trouble("CERTIFICATE_NOT_TRUSTED", "its certificate is not trusted: " + message);
     }
 

@@ -202,6 +202,11 @@ public final class Channels implements Endpoints {
         return RaftPortProbe.diagnose(endpoint);
     }
 
+    @Override
+    public Optional<TlsMismatch> diagnoseTls(String endpoint) {
+        return TlsProbe.diagnose(endpoint, credentials);
+    }
+
     private boolean isSuspect(Connection connection) {
         if (connection.hasReceivedSince(suspectBefore.get())) {
             return false;

@@ -60,6 +60,11 @@ public record Namespace(String name) {
             }
 
             @Override
+            public Optional<TlsMismatch> diagnoseTls(String endpoint) {
+                return endpoints.diagnoseTls(endpoint);
+            }
+
+            @Override
             public void close() {
                 endpoints.close();
             }

@@ -97,7 +97,7 @@ public final class Router implements AutoCloseable {
 
     // The configured endpoints and those of the members.
     private volatile List<String> endpoints;
-    private final Map<String, String> endpointById = new ConcurrentHashMap<>();
+    private final MemberAddresses addresses;
     private volatile @Nullable String leader;
 
     // Index of the endpoint to ask while the leader is unknown; can be beyond the end of the list.
@@ -118,6 +118,7 @@ public final class Router implements AutoCloseable {
     public Router(List<String> endpoints, Endpoints connections, ClientClock clock, Duration timeout) {
         this.configured = List.copyOf(endpoints);
         this.endpoints = configured;
+        this.addresses = new MemberAddresses(configured);
         this.selection = new ClusterSelection(configured);
         this.surveyedAt = clock.nanoTime() - SURVEY_PAUSE_NANOS;
         this.isOneCluster = configured.size() == 1;
@@ -222,7 +223,7 @@ public final class Router implements AutoCloseable {
                 throw new HoldfastException.Unavailable(
                         schedule.mayHaveArrived() && !method.isSafe(),
                         "no leader answered within " + callTimeout.toMillis() + " ms (last: " + cause + ")"
-                                + NEXT_STEP);
+                                + tlsHint(endpoint, failure) + NEXT_STEP);
             }
             clock.sleep(pause.getAsLong());
         }
@@ -247,6 +248,18 @@ public final class Router implements AutoCloseable {
             throw new HoldfastException.InvalidArgument("endpoints", diagnosis);
         }
         return failure.withMessage(diagnosis);
+    }
+
+    /** {@return what is wrong with TLS, as the end of a message, if no node has ever answered this client} */
+    private String tlsHint(String endpoint, CallFailure failure) {
+        return addresses.hasAnswers() || !failure.isBrokenConnection()
+                ? ""
+                : diagnoseTls(endpoint).map(it -> "; " + it.message()).orElse("");
+    }
+
+    /** {@return whether TLS is the reason why a node closes connections; opens a connection to find out} */
+    public Optional<Endpoints.TlsMismatch> diagnoseTls(String endpoint) {
+        return connections.diagnoseTls(endpoint);
     }
 
     /**
@@ -393,6 +406,7 @@ public final class Router implements AutoCloseable {
         if (endpoint.equals(leader)) {
             leader = null;
         }
+        addresses.failed(endpoint);
         next = endpoints.indexOf(endpoint) + 1;
     }
 
@@ -401,12 +415,14 @@ public final class Router implements AutoCloseable {
         return endpoints;
     }
 
+    /** {@return whether the client was given an endpoint, and has not only learned it from the cluster} */
+    public boolean isConfigured(String endpoint) {
+        return configured.contains(endpoint);
+    }
+
     /** {@return the id of the member at an endpoint, if it is known} */
     public Optional<String> idOf(String endpoint) {
-        return endpointById.entrySet().stream()
-                .filter(entry -> entry.getValue().equals(endpoint))
-                .map(Map.Entry::getKey)
-                .findFirst();
+        return addresses.idOf(endpoint);
     }
 
     /**
@@ -453,10 +469,10 @@ public final class Router implements AutoCloseable {
             return;
         }
         surveyedAt = clock.nanoTime();
-        Set<String> addresses = selection.addresses();
+        Set<String> all = selection.addresses();
         Map<String, GetNodeStatusResponse> answers = new ConcurrentHashMap<>();
-        AtomicInteger open = new AtomicInteger(addresses.size());
-        for (String endpoint : addresses) {
+        AtomicInteger open = new AtomicInteger(all.size());
+        for (String endpoint : all) {
             requestStatus(endpoint, status -> answers.put(endpoint, status), () -> {
                 if (open.decrementAndGet() == 0) {
                     try {
@@ -494,7 +510,7 @@ public final class Router implements AutoCloseable {
                 selection.id());
         identity.reset();
         foreign.clear();
-        endpointById.clear();
+        addresses.clear();
         leader = null;
         forgetLeaseTime();
         replacedAtIndex = status.getAppliedIndex();
@@ -507,10 +523,12 @@ public final class Router implements AutoCloseable {
     }
 
     private void learnLeader(String nodeId) {
-        String endpoint = endpointById.get(nodeId);
-        if (endpoint != null) {
-            leader = endpoint;
-        }
+        addresses.endpointOf(nodeId).ifPresent(endpoint -> {
+            // A follower forwards requests, so a client need not reach the leader itself.
+            if (!addresses.isDoubtful(endpoint)) {
+                leader = endpoint;
+            }
+        });
     }
 
     /** Some nodes are behind others, so the greatest lease time is the right one. */
@@ -554,9 +572,10 @@ public final class Router implements AutoCloseable {
         // A node that knows no leader may have been removed from the cluster. So its list only adds members.
         Set<String> known = new LinkedHashSet<>(status.getLeaderId().isEmpty() ? endpoints : configured);
         known.removeAll(foreign);
+        addresses.answered(from, status.getNodeId());
         for (Member member : status.getMembersList()) {
-            endpointById.put(member.getNodeId(), member.getEndpoint());
-            known.add(member.getEndpoint());
+            addresses.announced(member.getNodeId(), member.getEndpoint());
+            addresses.endpointOf(member.getNodeId()).ifPresent(known::add);
         }
         endpoints = List.copyOf(known);
         learnLeaseTime(status.getLeaseTime());
@@ -682,7 +701,7 @@ public final class Router implements AutoCloseable {
                     throw new HoldfastException.Unavailable(
                             false,
                             "no node answered within " + callTimeout.toMillis() + " ms (last: " + endpoint + ": "
-                                    + failure.message() + ")" + NEXT_STEP);
+                                    + failure.message() + ")" + tlsHint(endpoint, failure) + NEXT_STEP);
                 }
             }
             if (i % all.size() == all.size() - 1) {
@@ -700,6 +719,7 @@ public final class Router implements AutoCloseable {
             return;
         }
         requestStatus(endpoint);
+        endpoints.stream().filter(addresses::isDoubtful).forEach(this::requestStatus);
         if (configured.size() > 1) {
             // Renewals go to verified nodes only, and cannot wait until a node is verified.
             configured.stream()

@@ -133,6 +133,11 @@ public record CallFailure(
                 && OTHER_PROTOCOL.matcher(message).find();
     }
 
+    /** {@return whether a connection was opened, but ended without an answer} */
+    public boolean isBrokenConnection() {
+        return reason == ErrorReason.ERROR_REASON_UNSPECIFIED ? isIndefinite && !isLate : isOtherProtocol();
+    }
+
     /** {@return whether the node seems to be busy} */
     public boolean isOverload() {
         return isLate || reason == ErrorReason.OVERLOADED;

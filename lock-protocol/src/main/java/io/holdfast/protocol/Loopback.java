@@ -1,0 +1,17 @@
+package io.holdfast.protocol;
+
+import java.util.List;
+
+/** Recognizes endpoints on this machine, without looking up names. */
+public final class Loopback {
+    private Loopback() {}
+
+    /**
+     * {@return whether no request to these endpoints leaves this machine}
+     *
+     * @param endpoints each as host:port
+     */
+    public static boolean isAll(List<String> endpoints) {
+        return endpoints.stream().allMatch(it -> it.matches("(?i)(localhost|127(\\.\\d+){3}|\\[::1]):\\d+"));
+    }
+}
