@@ -30,14 +30,15 @@ import org.slf4j.LoggerFactory;
  * <p>{@code lockAtMostFor} is the lease of the lock, and {@code lockAtLeastFor} is a second lease that starts when the
  * job ends earlier. The cluster measures both. The wall clocks of the hosts have no influence.
  *
+ * <p>A lease lasts 24 h at most. For a longer {@code lockAtMostFor}, the provider renews it while its process lives;
+ * ShedLock allows a provider to free the lock of a dead process earlier. A longer {@code lockAtLeastFor} is refused,
+ * because it must also hold after the process has ended.
+ *
  * <p>If no node answers, the job is skipped, and the provider logs a warning. If the lock of a running job is revoked,
  * the provider notices that within 3 s and interrupts the thread of the job.
  */
 public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HoldfastLockProvider.class);
-
-    /** The shortest lease of the cluster. */
-    private static final Duration MIN_LEASE = Duration.ofMillis(100);
 
     private static final long RETRY_MILLIS = 100;
 
@@ -63,6 +64,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
 
     /**
      * Returns the fencing token of the job that the current thread runs. Pass it to each resource that the job changes.
+     * An extension that shortens the lock replaces the token by a greater one.
      *
      * @return positive, and greater than the token of each earlier run
      * @throws IllegalStateException if the current thread runs no job under a lock of this class
@@ -72,7 +74,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
         if (run == null) {
             throw new IllegalStateException("the current thread runs no job that is locked with Holdfast");
         }
-        return run.token;
+        return run.lease.grant().token();
     }
 
     /**
@@ -80,12 +82,13 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
      *
      * @param configuration the name and the durations
      * @return the lock; empty if another host holds it, no node answers, or the thread is interrupted
-     * @throws HoldfastException.InvalidArgument if {@code lockAtMostFor} is longer than 24 h, or the name is invalid
+     * @throws HoldfastException.InvalidArgument if {@code lockAtLeastFor} is longer than 24 h, or the name is invalid
      */
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
         String name = configuration.getName();
-        LockRequest request = LockRequest.of(name).withTtl(atLeastMinimum(configuration.getLockAtMostFor()));
+        requireLockAtLeastForFits(configuration);
+        LockRequest request = LockRequest.of(name).withTtl(JobLease.ttl(configuration.getLockAtMostFor()));
         try {
             releaseUnanswered(name);
             Acquisition result = client.acquire(request);
@@ -97,12 +100,11 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
                     return Optional.empty();
                 }
                 Run run = new Run(
-                        granted.grant().token(),
-                        RevocationCheck.start(client, granted.grant()),
+                        JobLease.start(client, granted.grant(), configuration.getLockAtMostFor()),
                         unfinished(INNERMOST_RUN.get()));
                 INNERMOST_RUN.set(run);
                 held.incrementAndGet();
-                return Optional.of(new JobLock(configuration, granted.grant(), run));
+                return Optional.of(new JobLock(configuration, run));
             }
             if (!(result instanceof Acquisition.NotGranted no && no.reason() == Acquisition.Reason.HELD)) {
                 LOG.warn("Job {} is skipped, because its lock was not granted: {}", name, result);
@@ -148,8 +150,14 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
         }
     }
 
-    private static Duration atLeastMinimum(Duration lease) {
-        return lease.compareTo(MIN_LEASE) < 0 ? MIN_LEASE : lease;
+    private static void requireLockAtLeastForFits(LockConfiguration configuration) {
+        if (configuration.getLockAtLeastFor().compareTo(JobLease.LONGEST) > 0) {
+            throw new HoldfastException.InvalidArgument(
+                    "lockAtLeastFor",
+                    "lockAtLeastFor of job " + configuration.getName() + " is " + configuration.getLockAtLeastFor()
+                            + "; it must be at most 24 h, because the cluster keeps no lock for longer after its"
+                            + " process has ended");
+        }
     }
 
     private static @Nullable Run unfinished(@Nullable Run innermost) {
@@ -162,21 +170,19 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
 
     /** A job that a thread runs. */
     private static final class Run {
-        final long token;
-        final RevocationCheck check;
+        final JobLease lease;
         final @Nullable Run outer;
 
         // Written by the thread that unlocks or extends.
         volatile boolean isFinished;
 
-        Run(long token, RevocationCheck check, @Nullable Run outer) {
-            this.check = check;
-            this.token = token;
+        Run(JobLease lease, @Nullable Run outer) {
+            this.lease = lease;
             this.outer = outer;
         }
 
         void finish() {
-            check.stop();
+            lease.stop();
             isFinished = true;
             if (unfinished(INNERMOST_RUN.get()) == null) {
                 INNERMOST_RUN.remove();
@@ -187,25 +193,12 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
     /** The lock of a job, from the start of the job or its last extension. */
     private final class JobLock extends AbstractSimpleLock {
         private final String name;
-        private final Grant grant;
         private final Run run;
 
-        // The client's monotonic clock is only visible as the time that is left of a grant.
-        private final Duration remainingAtStart;
-        private final long deadlineAtStartNanos;
-
-        JobLock(LockConfiguration configuration, Grant grant, Run run) {
+        JobLock(LockConfiguration configuration, Run run) {
             super(configuration);
             this.name = configuration.getName();
-            this.grant = grant;
             this.run = run;
-            this.remainingAtStart = grant.remaining();
-            this.deadlineAtStartNanos = grant.deadlineNanos();
-        }
-
-        private Duration age() {
-            // A notice brings the deadline forward, although no time has passed.
-            return remainingAtStart.minus(grant.remaining()).minusNanos(deadlineAtStartNanos - grant.deadlineNanos());
         }
 
         @Override
@@ -232,8 +225,9 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
 
         /** Releases the lock when {@code lockAtLeastFor} is over. Returns false if it was lost before. */
         private boolean release() throws InterruptedException {
-            Duration rest = lockConfiguration.getLockAtLeastFor().minus(age());
-            if (rest.compareTo(MIN_LEASE) >= 0) {
+            Grant grant = run.lease.grant();
+            Duration rest = lockConfiguration.getLockAtLeastFor().minus(run.lease.age());
+            if (rest.compareTo(JobLease.SHORTEST) >= 0) {
                 // An owner that nobody uses: its lease expires, even if this process ends now.
                 HandOff result = client.holds()
                         .handOff(
@@ -249,23 +243,56 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
             return client.release(grant) instanceof ReleaseResult.Released;
         }
 
-        /** Repeats the request while no node answers, because the job continues in any case and needs the lock. */
         @Override
         protected Optional<SimpleLock> doExtend(LockConfiguration extended) {
-            Duration lease = atLeastMinimum(extended.getLockAtMostFor());
-            while (age().compareTo(lockConfiguration.getLockAtMostFor()) < 0
-                    && !grant.remaining().isZero()) {
+            requireLockAtLeastForFits(extended);
+            Duration ttl = JobLease.ttl(extended.getLockAtMostFor());
+            Grant before = run.lease.grant();
+            run.lease.setExtending(true);
+            try {
+                Optional<Grant> after = persistently(() -> renew(before.owner(), OptionalLong.of(before.token()), ttl));
+                // A hand-off would cancel a revocation.
+                if (after.isPresent() && after.get().notice().isEmpty() && ttl.compareTo(before.remaining()) < 0) {
+                    after = shorten(after.get(), ttl);
+                }
+                if (after.isPresent()) {
+                    run.lease.extended(after.get(), extended.getLockAtMostFor());
+                    return Optional.of(new JobLock(extended, run));
+                }
+                doUnlock();
+                return Optional.empty();
+            } finally {
+                run.lease.setExtending(false);
+            }
+        }
+
+        /** Hands the lock to a new owner of this job, because a renewal never shortens a lease. */
+        private Optional<Grant> shorten(Grant grant, Duration ttl) {
+            Owner next = Owner.random();
+            OptionalLong token = OptionalLong.of(grant.token());
+            return persistently(() -> {
                 try {
-                    Renewal result = uninterruptibly(() -> client.renew(
-                            name,
-                            ((Owner.OneShot) grant.owner()).id(),
-                            OptionalLong.of(grant.token()),
-                            Optional.of(lease)));
-                    if (result instanceof Renewal.Renewed renewed) {
-                        run.check.extended(renewed.grant());
-                        return Optional.of(new JobLock(extended, renewed.grant(), run));
-                    }
-                    break;
+                    // The result does not matter: NotHeld can mean that an earlier attempt has succeeded.
+                    HandOff unused = client.holds().handOff(name, grant.owner(), token, next, ttl, "an extended job");
+                } catch (HoldfastException.LimitReached | HoldfastException.FeatureLevelTooLow e) {
+                    LOG.warn("The lock of job {} is not shortened: {}", name, e.getMessage());
+                }
+                Optional<Grant> shortened = renew(next, OptionalLong.empty(), ttl);
+                return shortened.isPresent() ? shortened : renew(grant.owner(), token, ttl);
+            });
+        }
+
+        private Optional<Grant> renew(Owner owner, OptionalLong token, Duration ttl) throws InterruptedException {
+            Renewal result = client.renew(name, ((Owner.OneShot) owner).id(), token, Optional.of(ttl));
+            return result instanceof Renewal.Renewed renewed ? Optional.of(renewed.grant()) : Optional.empty();
+        }
+
+        /** Repeats a call while no node answers, because the job continues in any case and needs the lock. */
+        private Optional<Grant> persistently(Call<Optional<Grant>> call) {
+            while (run.lease.age().compareTo(lockConfiguration.getLockAtMostFor()) < 0
+                    && !run.lease.grant().remaining().isZero()) {
+                try {
+                    return uninterruptibly(call);
                 } catch (HoldfastException.Unavailable e) {
                     LOG.warn("The lock of job {} is not extended yet: {}", name, e.getMessage());
                     uninterruptibly(() -> {
@@ -274,7 +301,6 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
                     });
                 }
             }
-            doUnlock();
             return Optional.empty();
         }
     }

@@ -2,6 +2,7 @@ package io.holdfast.shedlock;
 
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -157,10 +158,107 @@ class HoldfastLockProviderTest {
     }
 
     @Test
-    void a_lockAtMostFor_above_the_limit_of_the_cluster_is_an_error() {
-        assertThatThrownBy(() -> take(provider, ofHours(25), ZERO))
+    void a_daily_job_runs_once_a_day() {
+        take(provider, ofHours(25), ofHours(23)).unlock();
+        worker.close();
+
+        holdfast.advance(ofHours(23).minusMinutes(1));
+        assertThat(isFree(other)).isFalse();
+        holdfast.advance(ofMinutes(2));
+        assertThat(isFree(other)).isTrue();
+    }
+
+    @Test
+    void a_job_keeps_its_lock_for_a_lockAtMostFor_above_the_longest_lease() throws InterruptedException {
+        take(provider, ofHours(40), ZERO);
+
+        holdfast.advance(ofHours(20));
+        while (worker.get("job", false)
+                        .orElseThrow()
+                        .holders()
+                        .get(0)
+                        .remaining()
+                        .toHours()
+                < 19) {
+            Thread.sleep(20);
+        }
+
+        holdfast.advance(ofHours(20).minusMinutes(1));
+        assertThat(isFree(other)).isFalse();
+        holdfast.advance(ofMinutes(2));
+        assertThat(isFree(other)).isTrue();
+    }
+
+    @Test
+    void a_job_whose_long_lock_cannot_be_renewed_is_interrupted_while_it_still_has_the_lock() {
+        take(provider, ofHours(40), ZERO);
+        holdfast.cutOff(worker);
+        holdfast.advance(ofHours(23).plusMinutes(40));
+
+        assertThatThrownBy(() -> {
+                    // The calls of the provider time out only if the clock moves.
+                    for (int i = 0; i < 80; i++) {
+                        holdfast.advance(ofSeconds(11));
+                        Thread.sleep(250);
+                    }
+                })
+                .isInstanceOf(InterruptedException.class);
+
+        assertThat(isFree(other)).isFalse();
+    }
+
+    @Test
+    void a_lockAtLeastFor_above_the_longest_lease_is_refused_before_the_job_runs() {
+        assertThatThrownBy(() -> take(provider, ofHours(26), ofHours(25)))
                 .isInstanceOf(HoldfastException.InvalidArgument.class)
-                .hasMessageContaining("ttl");
+                .hasMessageContainingAll("lockAtLeastFor", "PT25H", "24 h");
+        assertThat(isFree(other)).isTrue();
+
+        SimpleLock lock = take(provider, ofHours(1), ZERO);
+        assertThatThrownBy(() -> lock.extend(ofHours(26), ofHours(25))).hasMessageContaining("lockAtLeastFor");
+        assertThat(isFree(other)).isFalse();
+    }
+
+    @Test
+    void an_extension_can_shorten_the_lock_and_then_gives_a_greater_token() {
+        SimpleLock lock = take(provider, ofMinutes(10), ZERO);
+        long token = HoldfastLockProvider.currentToken();
+
+        taken.add(lock.extend(ofSeconds(20), ZERO).orElseThrow());
+
+        assertThat(HoldfastLockProvider.currentToken()).isGreaterThan(token);
+        worker.close();
+        holdfast.advance(ofSeconds(19));
+        assertThat(isFree(other)).isFalse();
+        holdfast.advance(ofSeconds(3));
+        assertThat(isFree(other)).isTrue();
+    }
+
+    @Test
+    void a_shortened_lock_is_extended_and_released_and_its_job_is_not_interrupted() throws InterruptedException {
+        SimpleLock lock =
+                take(provider, ofMinutes(10), ZERO).extend(ofMillis(300), ZERO).orElseThrow();
+        long token = HoldfastLockProvider.currentToken();
+        Thread.sleep(300); // some checks for a revocation
+
+        lock = lock.extend(ofMinutes(1), ZERO).orElseThrow();
+        holdfast.advance(ofSeconds(50));
+
+        assertThat(HoldfastLockProvider.currentToken()).isEqualTo(token);
+        assertThat(isFree(other)).isFalse();
+        lock.unlock();
+        assertThat(isFree(other)).isTrue();
+    }
+
+    @Test
+    void a_shorter_extension_does_not_cancel_a_revocation() throws InterruptedException {
+        SimpleLock lock = take(provider, ofMinutes(10), ZERO);
+        holdfast.newClient().holds().revoke("job", HoldfastLockProvider.currentToken(), ofMinutes(5), "repair", "");
+
+        taken.add(lock.extend(ofMinutes(1), ZERO).orElseThrow());
+
+        assertThat(worker.get("job", false).orElseThrow().holders().get(0).notice())
+                .isPresent();
     }
 
     @Test

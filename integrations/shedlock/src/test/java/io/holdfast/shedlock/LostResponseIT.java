@@ -22,6 +22,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
+import io.holdfast.client.Owner;
 import io.holdfast.client.spi.Agenda;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
@@ -30,7 +32,9 @@ import io.holdfast.testing.RealHoldfast;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -95,6 +99,62 @@ class LostResponseIT {
     }
 
     @Test
+    void a_shortened_lock_is_found_although_the_response_was_lost() throws Exception {
+        awaitHandOffs();
+        SimpleLock running = lock();
+        long token = HoldfastLockProvider.currentToken();
+        CountDownLatch handedOff = new CountDownLatch(1);
+        connection.beforeResponse = () -> {
+            if (handedOff.getCount() > 0 && tokenInCluster() != token) {
+                connection.losesResponses = true;
+                handedOff.countDown();
+            }
+        };
+        CompletableFuture<Optional<SimpleLock>> extended =
+                CompletableFuture.supplyAsync(() -> running.extend(ofMinutes(2), ZERO));
+        var unused = extended.whenComplete((lock, failure) -> handedOff.countDown());
+        handedOff.await();
+        Thread.sleep(2500); // longer than the client's timeout
+        assertThat(extended).isNotDone();
+
+        connection.losesResponses = false;
+
+        SimpleLock shortened = extended.get().orElseThrow();
+        assertThat(HoldfastLockProvider.currentToken())
+                .isEqualTo(tokenInCluster())
+                .isGreaterThan(token);
+        shortened.unlock();
+        assertThat(holdfast.client().get("job", false)).isEmpty();
+    }
+
+    /** A new cluster needs a moment to reach the feature level of hand-offs. */
+    private void awaitHandOffs() throws InterruptedException {
+        while (true) {
+            try {
+                var unused = holdfast.client()
+                        .holds()
+                        .handOff("free", Owner.random(), OptionalLong.empty(), Owner.random(), ofSeconds(1), "");
+                return;
+            } catch (HoldfastException.FeatureLevelTooLow e) {
+                Thread.sleep(20);
+            }
+        }
+    }
+
+    private long tokenInCluster() {
+        try {
+            return holdfast.client()
+                    .get("job", false)
+                    .orElseThrow()
+                    .holders()
+                    .get(0)
+                    .token();
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Test
     void a_job_does_not_start_if_its_lease_is_over_when_the_response_arrives() {
         lock().unlock(); // the client is connected
         connection.delayMillis = 300;
@@ -126,6 +186,7 @@ class LostResponseIT {
         private final ManagedChannel channel;
         volatile boolean losesResponses;
         volatile long delayMillis;
+        volatile Runnable beforeResponse = () -> {};
 
         OneWayConnection(String endpoint) {
             channel = ManagedChannelBuilder.forTarget(endpoint).usePlaintext().build();
@@ -146,6 +207,7 @@ class LostResponseIT {
                                 @Override
                                 public void onMessage(R message) {
                                     LockSupport.parkNanos(ofMillis(delayMillis).toNanos());
+                                    beforeResponse.run();
                                     if (!losesResponses) {
                                         super.onMessage(message);
                                     }
