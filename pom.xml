@@ -109,6 +109,13 @@
     <!-- The versions that Spring Boot uses. -->
     <spring-framework.version>7.1.0</spring-framework.version>
     <spring-integration.version>7.2.0</spring-integration.version>
+    <!-- The starter is also tested with Spring Boot 3, and the versions that it uses. -->
+    <spring-boot-3.version>3.5.16</spring-boot-3.version>
+    <spring-framework-6.version>6.2.19</spring-framework-6.version>
+    <spring-integration-6.version>6.5.10</spring-integration-6.version>
+    <spring-retry.version>2.0.13</spring-retry.version>
+    <reactor-of-spring-boot-3.version>3.7.19</reactor-of-spring-boot-3.version>
+    <micrometer-of-spring-boot-3.version>1.15.12</micrometer-of-spring-boot-3.version>
     <openapi-generator.version>7.17.0</openapi-generator.version>
 
     <!-- Databases for the tests of the storage guards. `holdfast guard` also uses the PostgreSQL driver. -->

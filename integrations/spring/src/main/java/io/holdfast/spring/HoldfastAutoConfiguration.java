@@ -17,38 +17,57 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
+import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
 import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /**
  * Creates the client and what the libraries on the class path can use of it. Each bean can be replaced by one of the
- * application.
+ * application. It is compiled with Spring Boot 4, and also runs with 3.5.
  */
 @AutoConfiguration(
-        afterName = "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration")
+        afterName = {
+            "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration",
+            "org.springframework.boot.actuate.autoconfigure.metrics.CompositeMeterRegistryAutoConfiguration"
+        })
 @EnableConfigurationProperties(HoldfastProperties.class)
 public final class HoldfastAutoConfiguration {
+    static final String HEALTH_BEAN = "holdfastHealthIndicator";
+    static final String UNHEALTHY = "The Holdfast cluster does not answer, or refuses the credentials";
+
     /** Called by Spring. */
     public HoldfastAutoConfiguration() {}
 
     @Bean
     @ConditionalOnMissingBean
-    HoldfastClient holdfastClient(HoldfastProperties properties, ObjectProvider<ClientObserver> observers) {
+    HoldfastClient holdfastClient(
+            HoldfastProperties properties, ObjectProvider<ClientObserver> observers, Environment environment) {
+        refuseIgnoredTls(properties.tls(), Binder.get(environment));
         ClientBuilder builder = HoldfastClient.builder()
                 .endpoints(properties.endpoints())
                 .timeout(properties.timeout())
                 .namespace(properties.namespace());
         if (properties.accessToken() != null) {
             builder.accessToken(properties.accessToken());
+        }
+        if (properties.accessTokenFile() != null) {
+            builder.accessTokenFile(properties.accessTokenFile());
         }
         HoldfastProperties.Tls tls = properties.tls();
         if (tls.enabled()) {
@@ -59,6 +78,25 @@ public final class HoldfastAutoConfiguration {
         }
         observers.orderedStream().forEach(builder::observer);
         return builder.build();
+    }
+
+    /** Fails if a property under {@code holdfast.tls} is unknown or contradicts another one. */
+    private static void refuseIgnoredTls(HoldfastProperties.Tls tls, Binder binder) {
+        var unused = binder.bind(
+                "holdfast.tls",
+                Bindable.of(HoldfastProperties.Tls.class),
+                new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter()));
+        if (tls.enabled()
+                && Boolean.FALSE.equals(
+                        binder.bind("holdfast.tls.enabled", Boolean.class).orElse(true))) {
+            throw new IllegalArgumentException("holdfast.tls.enabled is false, but holdfast.tls.ca, certificate or key"
+                    + " is set; remove either the switch or the files");
+        }
+    }
+
+    /** Asks for the members, which needs a leader, a majority of the nodes and valid credentials, but no permission. */
+    static void checkHealth(HoldfastClient client) throws InterruptedException {
+        client.admin().members();
     }
 
     /** For applications with Micrometer. */
@@ -73,24 +111,29 @@ public final class HoldfastAutoConfiguration {
         }
     }
 
-    /** For applications with Spring Boot's health endpoint. */
+    /** For applications with the health endpoint of Spring Boot 4. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass({HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class})
     static class ClusterHealth {
-        /** Reads any lock, which needs a leader and a majority of the nodes. */
         @Bean
-        @ConditionalOnMissingBean(name = "holdfastHealthIndicator")
+        @ConditionalOnMissingBean(name = HEALTH_BEAN)
         @ConditionalOnEnabledHealthIndicator("holdfast")
         HealthIndicator holdfastHealthIndicator(HoldfastClient client) {
-            return new AbstractHealthIndicator("The Holdfast cluster does not answer") {
+            return new AbstractHealthIndicator(UNHEALTHY) {
                 @Override
                 protected void doHealthCheck(Health.Builder health) throws InterruptedException {
-                    client.get("health", false);
+                    checkHealth(client);
                     health.up();
                 }
             };
         }
     }
+
+    /** For applications with the health endpoint of Spring Boot 3. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = Boot3Health.INDICATOR)
+    @Import(Boot3Health.class)
+    static class ClusterHealthInBoot3 {}
 
     /** For applications with ShedLock. */
     @Configuration(proxyBeanMethods = false)
@@ -103,37 +146,58 @@ public final class HoldfastAutoConfiguration {
         }
     }
 
-    /** For applications with Spring Integration. */
+    /** For applications with Spring Integration 6. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(LockRegistry.class)
-    static class Integration {
+    @ConditionalOnMissingClass(FencedLockRegistry.DISTRIBUTED_LOCK)
+    static class Integration6 {
+        @Bean
+        @ConditionalOnMissingBean(LockRegistry.class)
+        Integration6LockRegistry holdfastLockRegistry(HoldfastClient client, HoldfastProperties properties) {
+            return new Integration6LockRegistry(client, properties.registry().ttl(), RenewalTerms.PLAIN, "");
+        }
+    }
+
+    /** For applications with Spring Integration 7. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = FencedLockRegistry.DISTRIBUTED_LOCK)
+    static class Integration7 {
         @Bean
         @ConditionalOnMissingBean(LockRegistry.class)
         HoldfastLockRegistry holdfastLockRegistry(HoldfastClient client, HoldfastProperties properties) {
             return new HoldfastLockRegistry(client, properties.registry().ttl(), RenewalTerms.PLAIN);
         }
+    }
+
+    /** For candidates for a role. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(LockRegistry.class)
+    @ConditionalOnProperty("holdfast.leader.role")
+    static class LeaderElection {
+        private final String candidateId = UUID.randomUUID().toString();
 
         /**
          * Interrupts a leader that loses its lock, so that it resigns before there can be another one. Not for other
          * beans.
          */
         @Bean(defaultCandidate = false)
-        @ConditionalOnProperty("holdfast.leader.role")
-        HoldfastLockRegistry holdfastLeaderLocks(HoldfastClient client, HoldfastProperties properties) {
-            return new HoldfastLockRegistry(
-                    client, properties.registry().ttl(), RenewalTerms.PLAIN.interruptingHolder());
+        FencedLockRegistry holdfastLeaderLocks(HoldfastClient client, HoldfastProperties properties) {
+            String value = properties.leader().value();
+            return FencedLockRegistry.create(
+                    client,
+                    properties.registry().ttl(),
+                    RenewalTerms.PLAIN.interruptingHolder(),
+                    value.isEmpty() ? candidateId : value);
         }
 
         /** Publishes {@code OnGrantedEvent} and {@code OnRevokedEvent}. */
         @Bean
         @ConditionalOnMissingBean
-        @ConditionalOnProperty("holdfast.leader.role")
         LockRegistryLeaderInitiator holdfastLeaderInitiator(
-                @Qualifier("holdfastLeaderLocks") HoldfastLockRegistry locks, HoldfastProperties properties) {
+                @Qualifier("holdfastLeaderLocks") FencedLockRegistry locks, HoldfastProperties properties) {
             return new LockRegistryLeaderInitiator(
-                    locks,
-                    new DefaultCandidate(
-                            UUID.randomUUID().toString(), properties.leader().role()));
+                    (LockRegistry<?>) locks,
+                    new DefaultCandidate(candidateId, properties.leader().role()));
         }
     }
 }

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
@@ -14,6 +15,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param timeout how long a call searches for a leader that answers
  * @param namespace the first part of all lock names; empty for none
  * @param accessToken the access token, if the nodes require one
+ * @param accessTokenFile a file with the access token, which is read again when it changes
  * @param tls encrypted connections
  * @param registry the locks of Spring Integration
  * @param leader the leader election
@@ -24,22 +26,59 @@ public record HoldfastProperties(
         @DefaultValue("10s") Duration timeout,
         @DefaultValue("") String namespace,
         @Nullable String accessToken,
+        @Nullable Path accessTokenFile,
         @DefaultValue Tls tls,
         @DefaultValue Registry registry,
         @DefaultValue Leader leader) {
+    /** Refuses two access tokens. */
+    @ConstructorBinding
+    public HoldfastProperties {
+        if (accessToken != null && accessTokenFile != null) {
+            throw new IllegalArgumentException(
+                    "holdfast.access-token and holdfast.access-token-file are both set; remove one of them");
+        }
+    }
+
+    /**
+     * Creates settings without a file for the access token.
+     *
+     * @param endpoints some nodes
+     * @param timeout how long a call searches for a leader that answers
+     * @param namespace the first part of all lock names
+     * @param accessToken the access token
+     * @param tls encrypted connections
+     * @param registry the locks of Spring Integration
+     * @param leader the leader election
+     */
+    public HoldfastProperties(
+            List<String> endpoints,
+            Duration timeout,
+            String namespace,
+            @Nullable String accessToken,
+            Tls tls,
+            Registry registry,
+            Leader leader) {
+        this(endpoints, timeout, namespace, accessToken, null, tls, registry, leader);
+    }
+
     /**
      * Encrypted connections. All files are in PEM format.
      *
-     * @param enabled whether to encrypt connections
+     * @param enabled whether to encrypt connections; each of the files also switches this on
      * @param ca the authority that signs the certificates of the nodes; by default those that the JVM trusts
      * @param certificate the application's own certificate, if the nodes require one
-     * @param key the private key of that certificate, in PKCS #8
+     * @param key the private key of that certificate
      */
     public record Tls(
             @DefaultValue("false") boolean enabled,
             @Nullable Path ca,
             @Nullable Path certificate,
-            @Nullable Path key) {}
+            @Nullable Path key) {
+        /** Switches encryption on if a file is given. */
+        public Tls {
+            enabled = enabled || ca != null || certificate != null || key != null;
+        }
+    }
 
     /**
      * The locks of Spring Integration.
@@ -53,6 +92,21 @@ public record HoldfastProperties(
      *
      * @param role the role for which this application is a candidate, and the name of its lock; without it, there is no
      *     election
+     * @param value what the application publishes while it is the leader, such as its address; by default a random id
      */
-    public record Leader(@DefaultValue("") String role) {}
+    public record Leader(
+            @DefaultValue("") String role, @DefaultValue("") String value) {
+        /** Called by Spring. */
+        @ConstructorBinding
+        public Leader {}
+
+        /**
+         * Creates an election with the default value.
+         *
+         * @param role the role for which this application is a candidate
+         */
+        public Leader(String role) {
+            this(role, "");
+        }
+    }
 }

@@ -1,21 +1,33 @@
 package io.holdfast.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
+import io.holdfast.client.PermissionInfo;
 import io.holdfast.client.observe.MicrometerObserver;
+import io.holdfast.server.tls.CertificateAuthority;
 import io.holdfast.shedlock.HoldfastLockProvider;
+import io.holdfast.testing.InMemoryHoldfast;
 import io.holdfast.testing.RealHoldfast;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.locks.Lock;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
@@ -24,6 +36,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.integration.support.locks.DefaultLockRegistry;
+import org.springframework.integration.support.locks.ExpirableLockRegistry;
 import org.springframework.integration.support.locks.LockRegistry;
 
 @Timeout(60)
@@ -71,6 +84,81 @@ class HoldfastAutoConfigurationIT {
         application
                 .withPropertyValues("holdfast.endpoints=127.0.0.1:1", "holdfast.timeout=200ms")
                 .run(context -> assertThat(status(context)).isEqualTo(Status.DOWN));
+    }
+
+    @Test
+    void the_health_works_with_a_cluster_in_memory() {
+        try (InMemoryHoldfast inMemory = InMemoryHoldfast.start()) {
+            application
+                    .withBean(HoldfastClient.class, inMemory::client)
+                    .run(context -> assertThat(status(context)).isEqualTo(Status.UP));
+        }
+    }
+
+    @Test
+    void the_health_needs_valid_credentials_but_no_permission(@TempDir Path folder) throws Exception {
+        Path token = folder.resolve("token");
+        try (RealHoldfast guarded = RealHoldfast.start()) {
+            AccessAdmin access = guarded.client().admin().access();
+            await().atMost(Duration.ofSeconds(30))
+                    .ignoreException(HoldfastException.FeatureLevelTooLow.class)
+                    .untilAsserted(() -> access.setPermissions("ops", List.of(PermissionInfo.parse("admin"))));
+            access.addToken("ops");
+            access.setPermissions("shop", List.of(PermissionInfo.parse("acquire=orders/")));
+            Files.writeString(token, access.addToken("shop"));
+            access.require(true);
+            ApplicationContextRunner shop = application.withPropertyValues("holdfast.endpoints=" + guarded.endpoint());
+
+            shop.withPropertyValues("holdfast.access-token-file=" + token)
+                    .run(context -> assertThat(status(context)).isEqualTo(Status.UP));
+            shop.withPropertyValues("holdfast.access-token=not-a-token-of-this-cluster")
+                    .run(context -> assertThat(status(context)).isEqualTo(Status.DOWN));
+        }
+    }
+
+    @Test
+    void an_authority_switches_tls_on(@TempDir Path folder) throws IOException {
+        CertificateAuthority.create(folder.resolve("ca.pem"), folder.resolve("ca.key"))
+                .close();
+
+        application
+                .withPropertyValues("holdfast.tls.ca=" + folder.resolve("ca.pem"), "holdfast.timeout=500ms")
+                .run(context ->
+                        assertThat(status(context)).as("the node has no TLS").isEqualTo(Status.DOWN));
+    }
+
+    @Test
+    void settings_that_would_be_ignored_are_refused() {
+        assertRefused("holdfast.tls.enabled is false", "holdfast.tls.enabled=false", "holdfast.tls.ca=/ca.pem");
+        assertRefused("holdfast.tls.ca-file", "holdfast.tls.ca-file=/ca.pem");
+        assertRefused("go together", "holdfast.tls.key=/shop.key");
+        assertRefused("cannot read a TLS file", "holdfast.tls.ca=/no/such/ca.pem");
+        assertRefused("both set", "holdfast.access-token=0123456789abcdef", "holdfast.access-token-file=/token");
+        assertRefused("cannot read the access token", "holdfast.access-token-file=/no/such/token");
+        assertRefused("4097 bytes", "holdfast.leader.role=reports", "holdfast.leader.value=" + "x".repeat(4097));
+    }
+
+    private void assertRefused(String message, String... properties) {
+        application
+                .withPropertyValues(properties)
+                .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining(message));
+    }
+
+    @Test
+    void the_expiry_of_unused_locks_leaves_a_held_lock_alone() {
+        application.run(context -> {
+            ExpirableLockRegistry<?> locks = context.getBean(ExpirableLockRegistry.class);
+            Lock lock = locks.obtain("orders/43");
+            lock.lock();
+            try {
+                locks.expireUnusedOlderThan(0);
+
+                assertThat(holdfast.client().get("orders/43", false)).isPresent();
+            } finally {
+                lock.unlock();
+            }
+            assertThat(holdfast.client().get("orders/43", false)).isEmpty();
+        });
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -52,10 +53,13 @@ class LeaderElectionIT {
         }
     }
 
-    private ConfigurableApplicationContext startCandidate() {
+    private ConfigurableApplicationContext startCandidate(String... more) {
         SpringApplication application = new SpringApplication(Candidate.class);
         application.setRegisterShutdownHook(false);
-        return application.run("--holdfast.endpoints=" + holdfast.endpoint(), "--holdfast.leader.role=reports");
+        return application.run(Stream.concat(
+                        Stream.of("--holdfast.endpoints=" + holdfast.endpoint(), "--holdfast.leader.role=reports"),
+                        Stream.of(more))
+                .toArray(String[]::new));
     }
 
     private static Candidate candidate(ConfigurableApplicationContext application) {
@@ -116,6 +120,28 @@ class LeaderElectionIT {
                 .until(() -> candidate(first).events.stream().anyMatch(OnRevokedEvent.class::isInstance));
         await().atMost(Duration.ofSeconds(60))
                 .until(() -> !(client.check("reports", token) instanceof TokenCheck.Current));
+    }
+
+    @Test
+    void the_leader_publishes_a_value() throws InterruptedException {
+        awaitLast(first, OnGrantedEvent.class);
+        assertThat(publishedValue()).isNotEmpty();
+
+        try (ConfigurableApplicationContext second = startCandidate("--holdfast.leader.value=shop-2:8080")) {
+            first.close();
+            awaitLast(second, OnGrantedEvent.class);
+
+            assertThat(publishedValue()).isEqualTo("shop-2:8080");
+        }
+    }
+
+    private String publishedValue() throws InterruptedException {
+        return client.get("reports", false)
+                .orElseThrow()
+                .holders()
+                .get(0)
+                .terms()
+                .value();
     }
 
     @Test

@@ -1,8 +1,8 @@
 package io.holdfast.spring.example;
 
 import io.holdfast.shedlock.HoldfastLockProvider;
-import io.holdfast.spring.HoldfastLockRegistry;
-import io.holdfast.spring.HoldfastRegistryLock;
+import io.holdfast.spring.FencedLock;
+import io.holdfast.spring.FencedLockRegistry;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.springframework.boot.SpringApplication;
@@ -18,9 +18,9 @@ import org.springframework.scheduling.annotation.Scheduled;
 @EnableScheduling
 @EnableSchedulerLock(defaultLockAtMostFor = "10m")
 public class ShopApplication {
-    private final HoldfastLockRegistry locks;
+    private final FencedLockRegistry locks;
 
-    ShopApplication(HoldfastLockRegistry locks) {
+    ShopApplication(FencedLockRegistry locks) {
         this.locks = locks;
     }
 
@@ -31,15 +31,19 @@ public class ShopApplication {
     /** Runs on one host at a time. */
     @Scheduled(fixedRate = 1000)
     @SchedulerLock(name = "shop/stock-report", lockAtLeastFor = "500ms")
-    public void reportStock() throws InterruptedException {
+    public void reportStock() {
         System.out.println("report under token " + HoldfastLockProvider.currentToken());
-        locks.executeLocked("shop/stock", this::countStock);
+        countStock();
     }
 
     void countStock() {
-        HoldfastRegistryLock lock = locks.obtain("shop/stock");
-        System.out.println("stock counted under token " + lock.token());
-        lock.check(); // throws LeaseLost if the lock was lost meanwhile
+        FencedLock lock = locks.obtain("shop/stock");
+        lock.lock();
+        try {
+            System.out.println("stock counted under token " + lock.token());
+        } finally {
+            lock.unlock(); // throws LeaseLost if the lock was lost meanwhile
+        }
     }
 
     @EventListener
