@@ -9,6 +9,7 @@ class Problem extends Error {
     super(body.detail || body.title || 'The node did not answer')
     this.status = status
     this.reason = body.reason || ''
+    this.metadata = body.metadata || {}
     this.mayHaveHappened = body.mayHaveHappened === true
   }
 }
@@ -23,6 +24,8 @@ function report(lostSince, needsToken) {
     connection.dispatchEvent(new CustomEvent('status', { detail: { before } }))
   }
 }
+
+export const hasAccessToken = () => Boolean(sessionStorage.getItem(TOKEN))
 
 export function setAccessToken(token) {
   sessionStorage.setItem(TOKEN, token)

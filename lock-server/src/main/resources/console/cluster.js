@@ -1,29 +1,33 @@
 // The state of the nodes, the rates of this node, and what is wrong. All views share it.
 
+import { identify, may } from './access.js'
 import { connection, get, text } from './api.js'
-import { announce, number, repeat } from './ui.js'
+import { announce, number, problemText, repeat } from './ui.js'
 import { deadlocks, ownerKey } from './waits.js'
 
 const SAMPLES = 60
 const SMOOTHED = 5
 
 /** Sends `change` after each update. `samples` are the values of the charts, two seconds apart. */
-export const cluster = Object.assign(new EventTarget(), { members: [], limits: [], waits: null, samples: [], leader: '', term: 0 })
+export const cluster = Object.assign(new EventTarget(), { members: [], limits: [], waits: null, samples: [], leader: '', term: 0, problem: null })
 
 export function follow() {
   // Each read has its own loop, because some wait for a leader.
-  const keep = (every, path, use) => repeat(every, async () => {
+  const keep = (every, read, use, forget) => repeat(every, async () => {
     try {
-      use(await (path === '/metrics' ? text(path) : get(path)))
-    } catch {
-      // The header shows that the node does not answer, or that it needs an access token.
+      use(await read())
+    } catch (e) {
+      // If the node does not answer, the header says that the page shows what it knew before.
+      if (e.status !== 0) forget(e)
     }
     cluster.dispatchEvent(new Event('change'))
   })
-  keep(1000, '/v1/nodes', it => readMembers(it.members))
-  keep(900, '/v1/limits', it => { cluster.limits = it.limits })
-  keep(900, '/v1/waits', it => { cluster.waits = it.edges })
-  keep(2000, '/metrics', readMetrics)
+  // A refused request would be a line in the audit log each second.
+  const ofAllLocks = path => () => identify().then(() => may('READ') && get(path))
+  keep(1000, () => get('/v1/nodes'), it => readMembers(it.members), problem => Object.assign(cluster, { members: [], problem }))
+  keep(900, ofAllLocks('/v1/limits'), it => { cluster.limits = it.limits || [] }, () => { cluster.limits = [] })
+  keep(900, ofAllLocks('/v1/waits'), it => { cluster.waits = it.edges || null }, () => { cluster.waits = null })
+  keep(2000, () => text('/metrics'), readMetrics, () => { cluster.samples = [] })
 }
 
 /** The number of locks or sessions, if it is known. */
@@ -38,6 +42,7 @@ function readMembers(members) {
   // A former leader may not know about the new one. The one with the greater term is right.
   leading.sort((a, b) => Number(b.term) - Number(a.term))
   cluster.members = members
+  cluster.problem = null
   cluster.leader = leading[0]?.nodeId || ''
   cluster.term = Math.max(0, ...members.map(it => Number(it.status?.term || 0)))
   if (cluster.leader) {
@@ -52,16 +57,12 @@ function readMembers(members) {
 
 function readMetrics(lines) {
   const sample = {
-    at: performance.now(), grants: 0, expiries: 0, commits: [],
+    at: performance.now(), grants: 0, expiries: 0, leader: cluster.members.find(it => it.member.nodeId === cluster.leader)?.status,
     locks: inUse('LOCKS'), sessions: inUse('SESSIONS'), waiting: waiting(),
   }
   for (const [, name, labels, value] of lines.matchAll(/^(holdfast_\w+)(\{.*\})? (\S+)$/gm)) {
     if (name === 'holdfast_grants_total') sample.grants = Number(value)
     if (name === 'holdfast_holds_ended_total' && labels.includes('"expired"')) sample.expiries = Number(value)
-    if (name === 'holdfast_leading') sample.isLeading = Number(value) === 1
-    if (name === 'holdfast_commit_seconds_bucket') {
-      sample.commits.push([Number(labels.match(/le="([^"]+)"/)[1].replace('+Inf', 'Infinity')), Number(value)])
-    }
   }
   // Rates of the last ten seconds. After a restart of the node, its counters begin at 0.
   const before = cluster.samples.at(-SMOOTHED) || cluster.samples[0]
@@ -69,20 +70,20 @@ function readMetrics(lines) {
     const seconds = (sample.at - before.at) / 1000
     sample.grantRate = (sample.grants - before.grants) / seconds
     sample.expiryRate = Math.max(0, sample.expiries - before.expiries) / seconds
-    sample.p99 = sample.isLeading ? quantile(0.99, before.commits, sample.commits) : undefined
+    sample.commitMs = meanCommitMs(before.leader, sample.leader)
   }
   cluster.samples = [...cluster.samples, sample].slice(-SAMPLES)
 }
 
-/** The upper bound in ms of the histogram bucket that contains a quantile of what happened between two samples. */
-function quantile(share, from, to) {
-  const counts = to.map(([bound, count], i) => [bound, count - (from[i]?.[1] || 0)])
-  const total = counts.at(-1)?.[1]
-  return total > 0 ? counts.find(([, count]) => count >= share * total)[0] * 1000 : undefined
+/** The mean commit time between two states of the leader, if it is the same leader and has committed anything. */
+function meanCommitMs(from, to) {
+  const commits = from && from.term === to?.term ? to.commits - from.commits : 0
+  return commits > 0 ? (to.commitNs - from.commitNs) / commits / 1e6 : undefined
 }
 
 const REMEDIES = {
   WAITING: 'Start the nodes that are missing, or correct their addresses.',
+  NO_LEADER: 'If this lasts, check the network between the nodes.',
   OUT_OF_TOUCH: 'Check the network between the nodes.',
   CATCHING_UP: 'Wait: it is still reading the log.',
   STOPPING: 'Start it again if nobody stopped it on purpose.',
@@ -114,12 +115,13 @@ export function health() {
   if (connection.lostSince) {
     return { level: 'bad', title: 'The node that serves this page does not answer.', advice: 'Start it, or open the console of another node.', more: [] }
   }
+  if (cluster.problem) return { level: 'unknown', title: 'The state of the cluster is not known.', advice: problemText(cluster.problem), more: [] }
   if (!members.length) return { level: 'unknown', title: 'Asking the nodes…', advice: '', more: [] }
   const silent = members.filter(it => !it.status).map(it => it.member.nodeId)
   const needed = Math.floor(members.length / 2) + 1
   const spare = members.length - silent.length - needed
   const troubles = members.flatMap(({ member, status }) =>
-    (status?.troubles || []).filter(it => it.kind !== 'NO_LEADER').map(it => ({ node: member.nodeId, ...it })))
+    (status?.troubles || []).filter(it => leader || it.kind !== 'NO_LEADER').map(it => ({ node: member.nodeId, ...it })))
   const more = troubles.map(it => `${it.node}: ${it.message}. ${REMEDIES[it.kind] || ''}`)
   const doNot = silent.length === 1 ? 'does not answer' : 'do not answer'
   if (spare < 0) {

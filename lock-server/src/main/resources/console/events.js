@@ -1,40 +1,70 @@
-// Events of all locks and sessions as they happen, with a filter and a pause.
+// Recent events of all locks and sessions, and new ones as they happen, with a filter and a pause.
 
-import { events as stream } from './api.js'
+import { identify, may, prefixes } from './access.js'
+import { get, events as stream } from './api.js'
 import { eventText } from './lock.js'
-import { empty, h, lockName, number, ownerName, problemText, table, time, update } from './ui.js'
+import { empty, h, lockName, number, ownerName, problemText, table, time, update, visible } from './ui.js'
 
 const SHOWN = 300
+
+/** The view begins this many log entries back. Most entries have no event, so it goes further back until it has enough. */
+const FIRST_SPAN = 300
+const ENOUGH = 50
 
 export function events(root, { prefix = '' }) {
   let shown = []
   let count = 0
   let paused
   let problem = ''
-  let lastId = ''
+  let isLoaded = false
   let following = new AbortController()
 
   async function follow() {
     const { signal } = following
+    let lastId = ''
+    let span = FIRST_SPAN
+    let oldest = 1
+    isLoaded = false
     while (!signal.aborted) {
+      let isTooFew = false
       try {
-        for await (const blocks of stream({ prefix }, lastId, signal)) {
+        await identify()
+        // A watch has one prefix.
+        if (!may('WATCH', prefix)) prefix = prefixes('WATCH').find(it => it.startsWith(prefix)) ?? prefix
+        const now = Number((await get('/v1/node', {}, { signal })).appliedIndex)
+        const fromIndex = Math.max(oldest, now - span)
+        const attempt = new AbortController()
+        for await (const blocks of stream({ prefix, fromIndex, progressMs: 300 }, lastId, AbortSignal.any([signal, attempt.signal]))) {
           problem = ''
           for (const { id, event, data } of blocks) {
-            if (id) lastId = id
             if (event === 'error') throw Object.assign(new Error(JSON.parse(data).detail), JSON.parse(data))
+            if (!id) continue
+            if (!lastId) [shown, count] = [[], 0]
+            lastId = id
             if (event === 'progress') continue
             count++
             shown.unshift({ id, ...JSON.parse(data) })
           }
           shown.length = Math.min(shown.length, SHOWN)
+          if (!isLoaded && parseInt(lastId) >= now) {
+            isTooFew = count < ENOUGH && fromIndex > oldest
+            isLoaded = !isTooFew
+          }
+          if (isTooFew) break
         }
+        attempt.abort()
       } catch (e) {
         if (signal.aborted) return
-        problem = `${problemText(e)} The page connects again.`
-        if (e.reason === 'TOO_OLD') lastId = '' // these events are lost; continue with new ones
+        if (e.reason === 'TOO_OLD') {
+          // On a busy cluster, the oldest event is gone before the next request arrives.
+          oldest = Number(e.metadata.first_index) + (oldest > 1 ? FIRST_SPAN : 0)
+          lastId = ''
+          continue
+        }
+        problem = `${problemText(e)} The page tries again.`
       }
-      await new Promise(resolve => setTimeout(resolve, 1000))
+      if (isTooFew) [span, lastId] = [span * 20, '']
+      else await new Promise(resolve => setTimeout(resolve, 1000))
     }
   }
 
@@ -53,7 +83,6 @@ export function events(root, { prefix = '' }) {
     following = new AbortController()
     shown = []
     count = 0
-    lastId = ''
     paused = undefined
     follow()
     draw()
@@ -63,13 +92,17 @@ export function events(root, { prefix = '' }) {
     const view = paused?.shown || shown
     update(root,
       h('div', { class: 'toolbar' }, h('h1', null, 'Events'),
-        h('span', { class: 'count' }, paused ? `${number(count - paused.count)} new since the pause` : number(count)),
+        h('span', { class: 'count' }, paused ? `${number(count - paused.count)} new since the pause` : count > 0 && number(count)),
         h('form', { class: 'choice', onsubmit: filter },
           h('input', { name: 'prefix', value: prefix, 'aria-label': 'Only locks whose names begin with this text', placeholder: 'Names that begin with…', autocomplete: 'off' }),
           h('button', null, 'Filter'),
           h('button', { type: 'button', 'aria-pressed': String(Boolean(paused)), onclick: pause }, paused ? 'Continue' : 'Pause'))),
       problem && h('p', { class: 'note warn' }, problem),
-      view.length === 0 && empty('Waiting for events…', 'Each change of a lock appears here as it happens.'),
+      !may('WATCH') && prefixes('WATCH').length > 0 && h('p', { class: 'note' }, 'You can watch locks that begin with ', prefixes('WATCH').map((it, i) =>
+        [i > 0 && ' or ', h('a', { href: `#/events?prefix=${encodeURIComponent(it)}` }, h('bdi', null, visible(it)))]), '.'),
+      view.length === 0 && !problem && (isLoaded
+        ? empty('No event is stored.', 'Each change of a lock appears here as it happens.')
+        : h('p', { class: 'loading' }, 'Loading…')),
       view.length > 0 && table('Events', ['Time', 'Lock', 'Event', 'Client', { text: 'Log index', class: 'number' }], view.map(it =>
         h('tr', { 'data-key': it.id },
           h('td', null, Number(it.wallTimeMs) ? time(it.wallTimeMs) : ''),

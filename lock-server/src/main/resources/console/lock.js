@@ -1,8 +1,9 @@
 // One lock: who holds it, since when and until when, who waits for it, who held it before and why that ended.
 
+import { identify, may } from './access.js'
 import { get, getOrStale, post } from './api.js'
 import {
-  confirm, duration, field, h, leaseBar, live, number, ownerName, ownerText, plural, table, time, visible,
+  confirm, duration, field, h, leaseBar, live, number, ownerName, ownerText, plural, problemText, table, time, visible,
 } from './ui.js'
 import { chain, deadlocks, deadlockNote, ownerKey, waitLine } from './waits.js'
 
@@ -19,26 +20,27 @@ export const eventText = event => EVENTS[event.kind] || event.kind.toLowerCase()
 
 export function lock(root, { name = '' }) {
   return live(root, 500, async signal => {
+    await identify()
     const [now, history, waits] = await Promise.all([
       getOrStale('/v1/lock', { name, maxWaiters: 200 }, { signal }),
-      get('/v1/lock/history', { name, maxEvents: 500 }, { signal }).catch(() => null),
-      get('/v1/waits', {}, { signal }).catch(() => ({ edges: [] })),
+      get('/v1/lock/history', { name, maxEvents: 500 }, { signal }).catch(problem => ({ problem })),
+      may('READ') && get('/v1/waits', {}, { signal }).catch(() => ({})),
     ])
-    return { ...now, history, edges: waits.edges }
+    return { ...now, history, edges: waits.edges || [] }
   }, data => page(name, data))
 }
 
-function page(name, { lock: now, history, edges }) {
+function page(name, { lock: now, history, edges, isStale }) {
   const holders = now?.holders || []
   const waiters = now?.waiters || []
-  const past = holds(history?.events || [])
+  const past = holds(history.events || [])
   const ahead = chain(edges, holders.map(it => it.owner))
   const cycle = deadlocks(edges).filter(it => it.name === name || ahead.includes(it))
   return [
     h('h1', { class: name.length > 80 ? 'lock-name long' : 'lock-name' }, h('bdi', null, visible(name))),
-    h('p', { class: 'summary' }, summary(now, holders, past)),
+    h('p', { class: 'summary' }, summary(now, holders, past, isStale)),
     deadlockNote(cycle),
-    holders.length > 0 && [h('h2', null, holders.length > 1 ? `Holders (${number(now.holderCount)})` : 'Holder'), holderTable(name, holders)],
+    holders.length > 0 && [h('h2', null, holders.length > 1 ? `Holders (${number(now.holderCount)})` : 'Holder'), holderTable(name, holders, past)],
     holders.length > 0 && cycle.length === 0 && ahead.length > 0 && [
       h('h2', null, 'What the holder waits for'), h('ul', { class: 'waits' }, ahead.slice(0, 20).map(waitLine))],
     h('h2', null, now?.waiterCount ? `Queue (${number(now.waiterCount)})` : 'Queue'),
@@ -48,8 +50,14 @@ function page(name, { lock: now, history, edges }) {
   ]
 }
 
-function summary(now, holders, past) {
-  const since = hold => `since ${time(Date.now() - hold.heldMs)} (${duration(hold.heldMs)})`
+/** The time of the grant, if its event is stored. `heldMs` cannot tell it, because lease time stands still while the cluster does. */
+const grantedAt = (hold, past) => past.find(it => it.token === hold.token)?.from
+
+function summary(now, holders, past, isStale) {
+  const since = hold => {
+    const from = grantedAt(hold, past)
+    return from ? `since ${time(from)} (${duration(Math.max(Date.now() - from, hold.heldMs))})` : `for at least ${duration(hold.heldMs)}`
+  }
   if (holders.length === 1) {
     const [hold] = holders
     const end = hold.notice
@@ -64,21 +72,23 @@ function summary(now, holders, past) {
   if (Number(now?.delayRemainingMs) > 0) {
     return `Nobody holds it. It is reserved for ${duration(now.delayRemainingMs)}, because its last holder expired and had set a lock-delay.`
   }
+  if (isStale) return 'This node knows no holder. Without a leader, that is not certain.'
   const last = past.find(it => it.until)
   return ['Free.', last && [' ', h('b', null, h('bdi', null, ownerText(last.owner, last.label))), ` held it until ${time(last.until)}: ${last.how}.`]]
 }
 
-function holderTable(name, holders) {
+function holderTable(name, holders, past) {
+  const canRevoke = may('REVOKE', name)
   const hasValue = holders.some(it => it.terms.value)
-  return table('Holders', ['Client', 'Mode', 'Since', 'Lease', { text: 'Token', class: 'number' }, ...(hasValue ? ['Value'] : []), ''],
+  return table('Holders', ['Client', 'Mode', 'Since', 'Lease', { text: 'Token', class: 'number' }, ...(hasValue ? ['Value'] : []), ...(canRevoke ? [''] : [])],
     holders.map(hold => h('tr', { 'data-key': hold.token },
       h('td', null, ownerName(hold.owner, hold.ownerLabel)),
       h('td', null, hold.terms.permits ? plural(hold.terms.permits, 'permit') : MODES[hold.terms.mode]),
-      h('td', null, time(Date.now() - hold.heldMs)),
+      h('td', null, grantedAt(hold, past) ? time(grantedAt(hold, past)) : 'unknown'),
       h('td', null, leaseBar(hold)),
       h('td', { class: 'number' }, hold.token),
       hasValue && h('td', null, h('bdi', null, visible(hold.terms.value))),
-      h('td', { class: 'action' }, h('button', { onclick: () => revoke(name, hold) }, 'Revoke…')))))
+      canRevoke && h('td', { class: 'action' }, h('button', { onclick: () => revoke(name, hold) }, 'Revoke…')))))
 }
 
 function revoke(name, hold) {
@@ -139,7 +149,7 @@ function holds(events) {
 }
 
 function earlier(history, past) {
-  if (!history) return h('p', { class: 'quiet' }, 'The history can be read when the cluster has a leader.')
+  if (history.problem) return h('p', { class: 'quiet' }, `Not known. ${problemText(history.problem)}`)
   const ended = past.filter(it => it.until !== undefined)
   return [
     ended.length > 0

@@ -1,24 +1,28 @@
-// All locks by name, or the first hundred of a ranking. Only the visible rows are in the page, and only a few pages in memory.
+// All locks by name or by prefix, the first hundred of a ranking, or the result of a search.
 
-import { get, getOrStale } from './api.js'
+import { isLimited, listLocks, partialNote, scanner, scopeNote, topLocks } from './access.js'
 import { inUse } from './cluster.js'
-import { duration, empty, errorNote, h, leaseBar, live, lockName, number, ownerName, plural, repeat, staleNote, table, tableHead, update } from './ui.js'
+import { duration, empty, errorNote, h, leaseBar, live, lockLink, lockName, number, ownerName, plural, repeat, staleNote, table, tableHead, update, visible } from './ui.js'
 
 const PAGE_SIZE = 500
 const ROW_HEIGHT = 32
 const OVERSCAN = 15
 const KEPT_PAGES = 10
-const RANKINGS = { '': 'By name', WAITERS: 'Most waited for', HELD_LONGEST: 'Held longest', EXPIRIES: 'Expired most often' }
+const MOST_FOUND = 500
+const TREE_PAGES = 10
+const RANKINGS = { '': 'By name', PREFIX: 'By prefix', WAITERS: 'Most waited for', HELD_LONGEST: 'Held longest', EXPIRIES: 'Expired most often' }
 const COLUMNS = ['Lock', 'Holder', { text: 'Held for', class: 'number' }, 'Lease', { text: 'Waiting', class: 'number' }, { text: 'Token', class: 'number token' }]
 
-export function locks(root, { prefix = '', by = '' }) {
+export function locks(root, { prefix = '', by = '', contains = '' }) {
+  if (contains) return search(root, contains)
+  if (by === 'PREFIX') return tree(root, prefix)
   return by ? ranking(root, by) : allLocks(root, prefix)
 }
 
-const toolbar = (by, count) => h('div', { class: 'toolbar' },
+const toolbar = (by, count) => [h('div', { class: 'toolbar' },
   h('h1', null, 'Locks'), h('span', { class: 'count' }, count),
   h('div', { class: 'choice', role: 'group', 'aria-label': 'Order' }, Object.entries(RANKINGS).map(([key, text]) =>
-    h('a', { href: key ? `#/locks?by=${key}` : '#/locks', 'aria-current': key === by && 'true' }, text))))
+    h('a', { href: key ? `#/locks?by=${key}` : '#/locks', 'aria-current': key === by && 'true' }, text)))), scopeNote()]
 
 function row(lock, index) {
   const holder = lock.holders[0]
@@ -33,8 +37,9 @@ function row(lock, index) {
 }
 
 function ranking(root, by) {
-  return live(root, 900, signal => get('/v1/top-locks', { by, size: 100 }, { signal }), ({ locks: found }) => [
+  return live(root, 900, signal => topLocks(by, 100, { signal }), ({ locks: found, isPartial }) => [
     toolbar(by, ''),
+    partialNote({ isPartial }),
     found.length === 0 && empty('No lock to show.', by === 'EXPIRIES' ? 'No lease has expired lately.' : 'Locks appear here as soon as clients use them.'),
     found.length > 0 && table('Locks', by === 'EXPIRIES' ? [...COLUMNS, { text: 'Expiries', class: 'number' }] : COLUMNS, found.map((it, i) => {
       const line = row(it.lock, i)
@@ -44,8 +49,64 @@ function ranking(root, by) {
   ])
 }
 
+const noLock = () => (isLimited() ? 'No lock that you can see' : 'No lock')
+const noneBegins = text => `${noLock()} begins with “${visible(text)}”.`
+const historyLink = name => h('a', { href: lockLink(name) }, 'Show the history of this name')
+const searchLink = text => h('a', { href: `#/locks?contains=${encodeURIComponent(text)}` }, 'Search holders and whole names')
+
+/** The locks with a text anywhere in their name, or in the id or label of a holder. */
+function search(root, text) {
+  const has = value => value?.toLowerCase().includes(text.toLowerCase())
+  const isMatch = hold => has(hold.owner?.id) || has(hold.ownerLabel)
+  const scan = scanner(it => has(it.name) || it.holders.some(isMatch), MOST_FOUND)
+  return live(root, 2000, scan, ({ found, searched, isComplete }) => [
+    toolbar(null, `${number(found.length)}${isComplete && found.length < MOST_FOUND ? '' : '+'}`),
+    !isComplete && h('p', { class: 'note' }, `${number(searched)} locks searched so far…`),
+    isComplete && found.length < MOST_FOUND && !found.some(it => it.name.startsWith(text)) && h('p', { class: 'note' }, noneBegins(text),
+      found.length ? ' These locks have the text in their name or holder. ' : ' No name or holder contains it. ', historyLink(text)),
+    found.length > 0 && table('Locks', COLUMNS, found.map((it, i) => row({ ...it, holders: [...it.holders.filter(isMatch), ...it.holders] }, i))),
+  ])
+}
+
+/** One level of the names, which `/` divides like folders. Skips the rest of a large folder, and shows its count with `+`. */
+function tree(root, prefix) {
+  const link = (to, text) => h('a', { class: 'name', href: `#/locks?by=PREFIX&prefix=${encodeURIComponent(to)}` }, h('bdi', null, visible(text)))
+  const parts = prefix.match(/[^/]*\/|[^/]+/g) || []
+  return live(root, 2000, async signal => {
+    const entries = new Map()
+    let page = { more: true }
+    for (let i = 0, after = ''; i < TREE_PAGES && page.more && entries.size <= MOST_FOUND; i++) {
+      page = await listLocks({ prefix, after, pageSize: PAGE_SIZE }, { signal })
+      let last
+      for (const lock of page.locks) {
+        const end = lock.name.indexOf('/', prefix.length) + 1
+        const name = end ? lock.name.slice(0, end) : lock.name
+        last = entries.get(name) || { name, isFolder: end > 0, locks: 0, waiting: 0 }
+        entries.set(name, Object.assign(last, { locks: last.locks + 1, waiting: last.waiting + lock.waiterCount }))
+        after = lock.name
+      }
+      const beyond = `${last?.name}\uffff`
+      if (page.more && last.isFolder && beyond > after && new Blob([beyond]).size <= 512) {
+        last.isCut = true
+        after = beyond
+      }
+    }
+    return { ...page, entries: [...entries.values()] }
+  }, ({ entries, more }) => [
+    toolbar('PREFIX', ''),
+    h('p', { class: 'path' }, link('', 'All locks'), parts.map((it, i) => [' › ', link(parts.slice(0, i + 1).join(''), it)])),
+    entries.length === 0 && empty(prefix ? noneBegins(prefix) : `${noLock()} is in use.`),
+    entries.length > 0 && h('div', { class: 'tree' }, table('Prefixes', ['Prefix or lock', { text: 'Locks', class: 'number' }, { text: 'Waiting', class: 'number' }],
+      entries.map(it => h('tr', { 'data-key': it.name },
+        h('td', null, it.isFolder ? link(it.name, it.name) : lockName(it.name)),
+        [it.locks, it.waiting].map(count => h('td', { class: 'number' }, number(count), it.isCut && '+')))))),
+    more && h('p', { class: 'note' }, 'There are more. ', h('a', { href: `#/locks?prefix=${encodeURIComponent(prefix)}` }, 'Show all by name')),
+  ])
+}
+
 /**
- * Reads the list page by page, because a page begins after the last name of the previous one. The list knows the length of
+ * Only the visible rows are in the page. Reads the list page by page,
+ * because a page begins after the last name of the previous one. The list knows the length of
  * all pages so far, but keeps the locks only of those near the visible rows.
  */
 function allLocks(root, prefix) {
@@ -75,7 +136,7 @@ function allLocks(root, prefix) {
   }
 
   async function readPage(i) {
-    const answer = await getOrStale('/v1/locks', { prefix, after: pages[i].after, pageSize: PAGE_SIZE, maxWaiters: 1 }, { signal })
+    const answer = await listLocks({ prefix, after: pages[i].after, pageSize: PAGE_SIZE }, { signal })
     isStale = answer.isStale
     header = answer.header
     pages[i] = { after: pages[i].after, locks: answer.locks, length: answer.locks.length }
@@ -129,10 +190,11 @@ function allLocks(root, prefix) {
     update(root,
       problem && problem.status !== 0 && errorNote(problem),
       isStale && staleNote(header),
-      toolbar('', total !== undefined || count || !hasMore ? `${number(total ?? count)}${hasMore && total === undefined ? '+' : ''}` : ''),
-      count === 0 && !hasMore && (prefix
-        ? empty('No lock in use begins with this text.', h('a', { href: `#/lock?name=${encodeURIComponent(prefix)}` }, 'Show its history'))
-        : empty('No lock is in use.', 'Locks appear here as soon as a client acquires one, for example with: holdfast acquire my-lock --ttl 30s')),
+      toolbar('', !problem && (total !== undefined || count || !hasMore) ? `${number(total ?? count)}${hasMore && total === undefined ? '+' : ''}` : ''),
+      prefix && count > 0 && h('p', { class: 'path' }, searchLink(prefix)),
+      count === 0 && !hasMore && !problem && (prefix
+        ? empty(noneBegins(prefix), [searchLink(prefix), ' · ', historyLink(prefix)])
+        : empty(`${noLock()} is in use.`, 'Locks appear here as soon as a client acquires one, for example with: holdfast acquire my-lock --ttl 30s')),
       count > 0 && h('div', { class: 'table tall', role: 'region', 'aria-label': 'Locks', tabindex: '0', onscroll: scrolled },
         h('table', { 'aria-rowcount': hasMore ? -1 : count + 1 },
           tableHead(COLUMNS),

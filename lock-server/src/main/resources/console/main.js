@@ -1,6 +1,7 @@
 // Starts the console: header, navigation, search, and one view at a time.
 
-import { connection, get, setAccessToken } from './api.js'
+import { forgetCaller, listLocks } from './access.js'
+import { connection, setAccessToken } from './api.js'
 import { cluster, follow, health } from './cluster.js'
 import { elections } from './elections.js'
 import { events } from './events.js'
@@ -8,11 +9,12 @@ import { lock } from './lock.js'
 import { locks } from './locks.js'
 import { nodes } from './nodes.js'
 import { overview } from './overview.js'
+import { principals } from './principals.js'
 import { sessions } from './sessions.js'
 import { announce, duration, field, h, lockLink, time, update } from './ui.js'
 
-const VIEWS = { '': overview, locks, lock, sessions, elections, events, nodes }
-const TITLES = { '': 'Overview', locks: 'Locks', lock: 'Lock', sessions: 'Sessions', elections: 'Elections', events: 'Events', nodes: 'Nodes' }
+const VIEWS = { '': overview, locks, lock, sessions, elections, events, nodes, principals }
+const TITLES = { '': 'Overview', locks: 'Locks', lock: 'Lock', sessions: 'Sessions', elections: 'Elections', events: 'Events', nodes: 'Nodes', principals: 'Principals' }
 const main = document.getElementById('main')
 const search = document.getElementById('search').elements.lock
 let stop = () => {}
@@ -30,7 +32,7 @@ function show() {
     if (isCurrent) link.setAttribute('aria-current', 'page')
     else link.removeAttribute('aria-current')
   }
-  if (document.activeElement !== search) search.value = view === 'locks' ? values.prefix || '' : ''
+  if (document.activeElement !== search) search.value = view === 'locks' ? values.prefix || values.contains || '' : ''
   main.className = view || 'overview'
   stop = VIEWS[view](main, values)
   // A screen reader begins with the new view, and the keyboard continues there.
@@ -55,11 +57,16 @@ search.form.addEventListener('submit', async event => {
   clearTimeout(typing)
   const prefix = search.value
   if (!prefix) return
-  const found = (await get('/v1/locks', { prefix, pageSize: 2 }).catch(() => ({ locks: [] }))).locks
-  // The store sorts by name, so a lock with exactly this name comes first. A free lock still has a history.
-  if (found.length < 2 || found[0].name === prefix) {
+  const found = await listLocks({ prefix, pageSize: 2 }).then(it => it.locks, () => [])
+  if (found.length === 0) {
+    // That view also explains an error.
+    location.hash = `#/locks?contains=${encodeURIComponent(prefix)}`
+  } else if (found.length === 1 || found[0].name === prefix) {
+    // The store sorts by name, so a lock with exactly this name comes first.
     search.blur()
-    location.hash = lockLink(found[0]?.name || prefix)
+    location.hash = lockLink(found[0].name)
+  } else if (location.hash !== `#/locks?prefix=${encodeURIComponent(prefix)}`) {
+    location.hash = `#/locks?prefix=${encodeURIComponent(prefix)}`
   } else {
     document.querySelector('main .name')?.focus()
   }
@@ -78,7 +85,7 @@ function showState() {
   const { level, title } = health()
   const state = document.getElementById('state')
   state.className = level
-  update(state, { good: 'Healthy', warn: 'Needs attention', bad: 'Problem', unknown: 'Connecting' }[level])
+  update(state, { good: 'Healthy', warn: 'Needs attention', bad: 'Problem', unknown: 'Unknown' }[level])
   state.title = title
   update(document.getElementById('cluster'), cluster.members.find(it => it.status)?.status.cluster || '')
 }
@@ -103,6 +110,7 @@ function tokenForm() {
     onsubmit: event => {
       event.preventDefault()
       setAccessToken(event.target.elements.token.value.trim())
+      forgetCaller()
       show()
     },
   }, field('Access token', { name: 'token', type: 'password', required: true, autocomplete: 'off' }, 'The tab keeps it until it is closed.'),

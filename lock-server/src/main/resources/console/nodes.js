@@ -1,8 +1,9 @@
 // The nodes of the cluster, its members and limits.
 
+import { isLimited, may } from './access.js'
 import { get, post } from './api.js'
 import { cluster } from './cluster.js'
-import { confirm, field, h, number, repeat, table, update } from './ui.js'
+import { confirm, date, errorNote, field, h, number, repeat, table, update } from './ui.js'
 
 const BYTES = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
@@ -15,7 +16,7 @@ function size(bytes) {
 export function nodeTable(actions) {
   const ahead = Math.max(0, ...cluster.members.map(it => Number(it.status?.appliedIndex || 0)))
   return table('Nodes', ['Node', 'State', { text: 'Entries behind', class: 'number' }, { text: 'Leases', class: 'number' },
-    { text: 'Disk free', class: 'number' }, 'Address', ...(actions ? [''] : [])],
+    { text: 'Disk free', class: 'number' }, 'Address', 'Version', 'Certificate expires', ...(actions ? [''] : [])],
   cluster.members.map(({ member, status, error }) => {
     const trouble = status ? status.troubles.map(it => it.message).join('; ') : error || 'does not answer'
     const role = status && (status.nodeId === cluster.leader ? 'leader' : status.waiting ? 'waiting' : status.role.toLowerCase())
@@ -26,6 +27,8 @@ export function nodeTable(actions) {
       h('td', { class: 'number' }, status && number(status.leases)),
       h('td', { class: 'number' }, status?.diskFreeBytes && size(status.diskFreeBytes)),
       h('td', { class: 'code' }, member.endpoint),
+      h('td', null, status ? status.version : 'unknown'),
+      h('td', null, !status ? 'unknown' : Number(status.certificateExpiresMs) ? date(status.certificateExpiresMs) : 'no TLS'),
       actions && h('td', { class: 'action' }, actions(member, status)))
   }))
 }
@@ -40,11 +43,13 @@ export function nodes(root) {
     cluster.members.length > 1 && h('button', { onclick: () => remove(nodeId) }, 'Remove…'),
   ]
   const draw = () => update(root,
-    h('div', { class: 'toolbar' }, h('h1', null, 'Nodes'), h('span', { class: 'count' }, `term ${number(cluster.term)}`),
-      h('div', { class: 'choice' }, h('button', { onclick: add }, 'Add a node…'))),
-    nodeTable(actions),
+    h('div', { class: 'toolbar' }, h('h1', null, 'Nodes'), h('span', { class: 'count' }, cluster.members.length > 0 && `term ${number(cluster.term)}`),
+      may('ADMIN') && h('div', { class: 'choice' }, h('button', { onclick: add }, 'Add a node…'))),
+    cluster.problem && errorNote(cluster.problem),
+    nodeTable(may('ADMIN') && actions),
     h('h2', null, 'Limits'),
-    table('Limits', ['Limit', { text: 'In use', class: 'number' }, { text: 'Limit', class: 'number' }, 'Share'], cluster.limits.map(it =>
+    cluster.limits.length === 0 && h('p', { class: 'quiet' }, isLimited() ? 'The limits need the permission read for all locks.' : 'The limits are not known now.'),
+    cluster.limits.length > 0 && table('Limits', ['Limit', { text: 'In use', class: 'number' }, { text: 'Limit', class: 'number' }, 'Share'], cluster.limits.map(it =>
       h('tr', { 'data-key': it.name },
         h('td', null, it.name.toLowerCase().replaceAll('_', ' '), fullest(it) && h('small', null, ` fullest: ${fullest(it)}`)),
         h('td', { class: 'number' }, it.used === undefined ? '' : number(it.used)),

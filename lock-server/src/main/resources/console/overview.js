@@ -1,8 +1,8 @@
 // The start page: is the cluster healthy, what is wrong, what to do, and which locks matter now.
 
-import { get } from './api.js'
+import { isLimited, partialNote, scopeNote, topLocks } from './access.js'
 import { cluster, health, inUse, waiting } from './cluster.js'
-import { duration, empty, h, lockName, number, ownerText, plural, repeat, time, update } from './ui.js'
+import { duration, empty, h, lockName, number, ownerText, plural, problemText, repeat, time, update } from './ui.js'
 import { nodeTable } from './nodes.js'
 import { deadlockNote } from './waits.js'
 
@@ -14,11 +14,12 @@ const LISTS = [
 
 export function overview(root) {
   const rankings = {}
-  const render = () => update(root, sentence(), deadlockNote(cluster.waits || []), figures(), lists(rankings), h('h2', null, 'Nodes'), nodeTable())
+  const render = () => update(root, sentence(),
+    scopeNote('Counts and deadlocks need the permission read for all locks.'), deadlockNote(cluster.waits || []), figures(), lists(rankings), h('h2', null, 'Nodes'), nodeTable())
   cluster.addEventListener('change', render)
   const stop = repeat(900, async signal => {
-    await Promise.allSettled(LISTS.map(async ({ by }) => {
-      rankings[by] = await get('/v1/top-locks', { by, size: 8 }, { signal })
+    await Promise.all(LISTS.map(async ({ by }) => {
+      rankings[by] = await topLocks(by, 8, { signal }).catch(problem => (problem.status === 0 ? rankings[by] : { problem }))
     }))
     if (!signal.aborted) render()
   })
@@ -46,7 +47,7 @@ function figures() {
     figure('Waiting clients', 'waiting', whole, waiting()),
     figure('Grants per second', 'grantRate', rate),
     figure('Expiries per second', 'expiryRate', rate),
-    figure(cluster.leader && samples.at(-1)?.isLeading === false ? `Commit time, p99 (only on ${cluster.leader})` : 'Commit time, p99', 'p99', duration))
+    figure('Commit time, mean', 'commitMs', ms => (ms < 10 ? `${ms.toFixed(1)} ms` : duration(ms))))
 }
 
 /** A line of the last two minutes. */
@@ -60,16 +61,20 @@ function chart(label, values) {
     h('line', { x2: 120, y1: 23.5, y2: 23.5 }), h('polyline', { points: points.join(' ') }))
 }
 
-const holder = ({ holders: [first] }) => (first ? ownerText(first.owner, first.ownerLabel) : 'free')
+const holder = ({ holders: [first] }) => (first ? ownerText(first.owner, first.ownerLabel) : 'nobody')
 
 function lists(rankings) {
   return h('div', { class: 'columns' }, LISTS.map(({ by, title, none, fact }) => {
     // The node ranks the locks every two seconds, and some queues have ended since.
-    const locks = rankings[by]?.locks.filter(it => by !== 'WAITERS' || it.lock.waiterCount > 0)
+    const locks = rankings[by]?.locks?.filter(it => by !== 'WAITERS' || it.lock.waiterCount > 0)
     const since = rankings[by]?.firstWallTimeMs
     return h('section', null,
       h('h2', null, h('a', { href: `#/locks?by=${by}` }, title), Number(since) > 0 && h('small', null, ` since ${time(since)}`)),
-      locks?.length === 0 && empty(none),
+      !rankings[by] && h('p', { class: 'loading' }, 'Loading…'),
+      rankings[by]?.problem && empty(`Not known. ${problemText(rankings[by].problem)}`),
+      rankings[by]?.isStale && h('p', { class: 'quiet' }, 'There is no leader, so this can be out of date.'),
+      partialNote(rankings[by]),
+      locks?.length === 0 && !rankings[by].isPartial && empty(isLimited() ? 'None of your locks.' : none),
       h('ol', { class: 'ranking' }, (locks || []).map(it => h('li', { 'data-key': it.lock.name },
         lockName(it.lock.name),
         h('span', { class: 'who' }, by !== 'EXPIRIES' && holder(it.lock)),

@@ -88,20 +88,26 @@ export function duration(milliseconds) {
   return `${Math.floor(seconds / 86_400)} d ${Math.floor(seconds / 3600) % 24} h`
 }
 
-/** A local time, with its date unless it is today. */
+const CLOCK = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit', timeZoneName: 'short' })
+
+/** A local time with its zone, and with its date unless it is today. */
 export function time(milliseconds) {
   const at = new Date(Number(milliseconds))
-  const clock = at.toLocaleTimeString('en-GB')
   return at.toDateString() === new Date().toDateString()
-    ? clock
-    : `${at.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })} ${clock}`
+    ? CLOCK.format(at)
+    : `${at.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })} ${CLOCK.format(at)}`
 }
 
-/** Shows spaces and invisible characters that would make two names look the same. */
-export function visible(value) {
-  return value.replace(/[\u00ad\u200b-\u200f\u2028-\u202f\u2060-\u206f\ufeff\u0000-\u001f]/g,
-    c => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)
-}
+export const date = milliseconds => new Date(Number(milliseconds)).toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year: 'numeric' })
+
+const INVISIBLE = String.raw`\p{Cc}\u00ad\u061c\u180e\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb`
+const AT_EDGE = String.raw`[${INVISIBLE}\p{Zs}\u200c\u200d]+`
+// Browsers show several spaces as one.
+const HIDDEN = new RegExp(String.raw`^${AT_EDGE}|${AT_EDGE}$|[${INVISIBLE}\u00a0]|(?<= ) `, 'gu')
+
+/** Shows spaces and invisible characters that would make two names look the same, as the command line does. */
+export const visible = value =>
+  value.replace(HIDDEN, found => [...found].map(c => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`).join(''))
 
 export const lockLink = name => `#/lock?name=${encodeURIComponent(name)}`
 
@@ -211,7 +217,7 @@ export function repeat(every, run) {
   }
 }
 
-/** Keeps a view up to date. After an error, it shows the error and what was read before. */
+/** Keeps a view up to date. An error replaces what was read before, which may no longer be true. */
 export function live(root, every, read, render) {
   let data
   root.replaceChildren(h('p', { class: 'loading' }, 'Loading…'))
@@ -221,8 +227,9 @@ export function live(root, every, read, render) {
       data = await read(signal)
     } catch (e) {
       problem = e
+      // The header reports a node that does not answer, and says that the page shows what it knew before.
+      if (e.status !== 0) data = undefined
     }
-    // The header reports a node that does not answer.
     const isShown = problem && problem.status !== 0
     if (!signal.aborted) update(root, isShown && errorNote(problem), data?.isStale && staleNote(data.header), data && render(data))
   })

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.cli.process.Executables;
+import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastClient;
@@ -13,6 +14,7 @@ import io.holdfast.client.LockRequest;
 import io.holdfast.client.LockSetAcquisition;
 import io.holdfast.client.LockSetRequest;
 import io.holdfast.client.Owner;
+import io.holdfast.client.PermissionInfo;
 import io.holdfast.client.SessionInfo;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
@@ -203,7 +205,9 @@ final class ConsoleIT {
                 new View("lock", lockPage("reports/daily"), "its lease expired"),
                 new View("sessions", "#/sessions", "catalog@app-3"),
                 new View("elections", "#/elections", "10.0.3.49:8080"),
-                new View("events", "#/events", "Waiting for events"),
+                new View("events", "#/events?prefix=reports/", "lease expired"),
+                new View("tree", "#/locks?by=PREFIX", "payments/"),
+                new View("principals", "#/principals", "All principals"),
                 new View("nodes", "#/nodes", "sessions per namespace"));
         for (String scheme : List.of("dark", "light")) {
             browser.executeCdpCommand(
@@ -228,10 +232,119 @@ final class ConsoleIT {
         awaitText("its lease expired");
 
         assertThat(text())
-                .containsPattern("Held by worker-13 since \\d\\d:\\d\\d:\\d\\d \\(") // who holds it, since when?
-                .containsPattern("The lease ends at \\d\\d:\\d\\d:\\d\\d unless the holder renews it")
+                .containsPattern("Held by worker-13 since \\d\\d:\\d\\d:\\d\\d \\S+ \\(") // who holds it, since when?
+                .containsPattern("The lease ends at \\d\\d:\\d\\d:\\d\\d \\S+ unless the holder renews it")
                 .containsSubsequence("Queue (3)", "importer-", "importer-", "importer-") // who waits for it?
                 .containsSubsequence("Earlier holders", "importer-3", "its lease expired"); // who held it before?
+    }
+
+    @Test
+    void the_time_of_a_grant_does_not_depend_on_how_much_lease_time_has_passed() {
+        open("n1", lockPage("search/index"), "Held by worker-12 since");
+        String since = text().replaceFirst("(?s).*( since \\S+ \\S+ \\().*", "$1");
+
+        // As after a stop of the cluster: the clock has advanced, and lease time has not.
+        browser.executeScript("const now = Date.now; Date.now = () => now() + 5 * 3600_000");
+
+        awaitText("(5 h ");
+        assertThat(text()).contains(since + "5 h ");
+    }
+
+    @Test
+    void a_search_finds_holders_and_parts_of_names_and_never_calls_an_unknown_name_free() throws Exception {
+        open("n1", "#/", "The cluster is healthy.");
+        type("/", "visa", Keys.ENTER);
+        awaitText("These locks have the text in their name or holder.");
+        assertThat(text())
+                .contains("No lock begins with “visa”.", "payments/visa")
+                .doesNotContain("Free.");
+
+        open("n1", "#/locks?contains=billing-1", "services/billing");
+        open("n1", "#/locks?by=PREFIX&prefix=orders/", "orders/4712");
+        assertThat(text()).doesNotContain("payments/");
+    }
+
+    @Test
+    void a_follower_shows_the_commit_time_of_the_leader() {
+        open(cluster.followers().getFirst().id(), "#/", "The cluster is healthy.");
+
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            client.release(acquire("commits", "writer", "", Duration.ofMinutes(1)));
+            assertThat(text()).containsPattern("Commit time, mean\\s+\\d");
+        });
+        assertThat(text()).contains("Version", "Certificate expires", "no TLS");
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE - 1) // a cluster with principals refuses the status requests of RealCluster
+    void a_limited_principal_sees_its_locks_and_why_it_sees_no_others_also_on_a_phone() throws Exception {
+        AccessAdmin access = client.admin().access();
+        access.setPermissions("ops", List.of(PermissionInfo.parse("admin")));
+        access.setPermissions(
+                "shop",
+                Stream.of("acquire=orders/", "watch=orders/", "read=reports/")
+                        .map(PermissionInfo::parse)
+                        .toList());
+        try {
+            useToken(access.addToken("ops"));
+            look("admin-overview", "#/", "reports/daily");
+            look("admin-principals", "#/principals", "acquire for orders/");
+            look("admin-nodes", "#/nodes", "Remove…");
+            look("admin-lock", lockPage("reports/daily"), "Revoke…");
+            assertThat(isUncovered(".action button"))
+                    .as("Revoke is on the screen")
+                    .isTrue();
+            look("admin-locks", "#/locks", "orders/4711");
+            assertThat(isUncovered(".choice a:last-child"))
+                    .as("the last order is on the screen")
+                    .isTrue();
+
+            useToken(access.addToken("shop"));
+            look("limited-overview", "#/", "3 clients");
+            awaitText("Not known. This ranking needs the permission read for all locks.");
+            assertThat(text())
+                    .contains("The principal shop can see only locks that begin with orders/ or reports/.")
+                    .doesNotContain("No lock is held", "No lease has expired");
+            look("limited-locks", "#/locks", "reports/daily");
+            assertThat(text()).contains("orders/4711").doesNotContain("payments/");
+            look("limited-events", "#/events", "orders/4712");
+            look("limited-lock", lockPage("orders/4711"), "Held by");
+            assertThat(text()).doesNotContain("Revoke");
+            open("n1", lockPage("payments/visa"), "does not have the permission");
+            assertThat(text()).doesNotContain("Free");
+            open("n1", "#/nodes", "The limits need the permission read for all locks.");
+            assertThat(text()).doesNotContain("Remove");
+        } finally {
+            browser.executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
+            useToken("");
+        }
+    }
+
+    private static void useToken(String token) {
+        browser.get(HTTP.get("n1") + "errors");
+        browser.executeScript("sessionStorage.setItem('holdfast-access-token', arguments[0])", token);
+    }
+
+    /** Opens a view, and takes screenshots in a wide window and then in that of a phone. */
+    private static void look(String name, String view, String text) throws IOException {
+        open("n1", view, text);
+        for (int width : List.of(1280, 390)) {
+            browser.executeCdpCommand(
+                    "Emulation.setDeviceMetricsOverride",
+                    Map.of("width", width, "height", 800, "deviceScaleFactor", 1, "mobile", false));
+            screenshot(name + "-" + width);
+            assertThat(browser.executeScript("return document.documentElement.scrollWidth <= innerWidth"))
+                    .as("%s fits into %d px", name, width)
+                    .isEqualTo(true);
+        }
+    }
+
+    private static boolean isUncovered(String selector) {
+        return Objects.equals(true, browser.executeScript("""
+                const element = document.querySelector(arguments[0])
+                const { right, bottom } = element.getBoundingClientRect()
+                return document.elementFromPoint(right - 4, bottom - 4) === element
+                """, selector));
     }
 
     @Test
@@ -313,16 +426,17 @@ final class ConsoleIT {
         String rightToLeft = "odd/\u05de\u05e0\u05e2\u05d5\u05dc/\u0645\u0641\u062a\u0627\u062d";
         String reversing = "odd/\u202egnp.exe"; // shows the rest of the line in reverse
         String longest = "odd/" + "0123456789".repeat(51).substring(2);
-        for (String name : List.of(html, rightToLeft, reversing, longest)) {
+        for (String name : List.of(html, rightToLeft, reversing, longest, "odd/space ")) {
             assertThat(name.getBytes(UTF_8)).hasSizeLessThanOrEqualTo(512);
             acquire(name, "odd<i>owner</i>", "<u>label</u>", Duration.ofHours(1));
         }
 
         open("n1", "#/locks?prefix=odd/", html);
 
-        assertThat(text()).contains(rightToLeft, "odd/\\u202egnp.exe", "odd<i>owner</i>", "<u>label</u>");
+        assertThat(text())
+                .contains(rightToLeft, "odd/\\u202egnp.exe", "odd/space\\u0020", "odd<i>owner</i>", "<u>label</u>");
         assertThat(browser.findElements(By.cssSelector("tr[data-key^=lock]")))
-                .hasSize(4)
+                .hasSize(5)
                 .allSatisfy(row -> assertThat(row.getSize().getHeight()).isBetween(31, 33));
         screenshot("odd-names");
         links(longest).getFirst().click();

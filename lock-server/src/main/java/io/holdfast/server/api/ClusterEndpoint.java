@@ -136,6 +136,8 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
                 .setCertificateExpiresMs(
                         health.certificateExpires().map(Instant::toEpochMilli).orElse(0L))
                 .addAllMembers(members(view.members()));
+        Operations.Commits commits = operations.commits();
+        status.setCommits(commits.count()).setCommitNs(commits.nanos());
         health.diskFreeBytes().ifPresent(status::setDiskFreeBytes);
         health.troubles()
                 .forEach(trouble -> status.addTroubles(Trouble.newBuilder()

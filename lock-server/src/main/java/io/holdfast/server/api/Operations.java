@@ -22,6 +22,19 @@ public interface Operations {
     /** {@return the health of this node} */
     Health health();
 
+    /** {@return the log entries that this node has committed as the leader; none if it has no log} */
+    default Commits commits() {
+        return new Commits(0, 0);
+    }
+
+    /**
+     * The result of {@link #commits}.
+     *
+     * @param count number of entries
+     * @param nanos sum of the times to commit and apply them
+     */
+    record Commits(long count, long nanos) {}
+
     /**
      * Adds a member after it has caught up. This node must be the leader.
      *

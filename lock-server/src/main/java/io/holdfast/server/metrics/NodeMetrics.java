@@ -47,6 +47,11 @@ public final class NodeMetrics implements AutoCloseable {
         return replica;
     }
 
+    /** {@return the durations that {@link #committed} has recorded} */
+    public Timer commits() {
+        return commits;
+    }
+
     /**
      * Records the duration of a committed entry.
      *

@@ -130,7 +130,7 @@ public final class Node implements AutoCloseable {
                 this::runAnswer,
                 this::runLater);
         cluster.connect(proposer);
-        operations = new NodeOperations(config.node(), version(), cluster);
+        operations = new NodeOperations(config.node(), version(), cluster, metrics.commits());
         door = new GrpcDoor(
                 config.get(ConfigKeys.BIND_CLIENT),
                 new GrpcConfig(

@@ -16,6 +16,7 @@ import io.holdfast.statemachine.ratis.members.MembershipResult;
 import io.holdfast.statemachine.snapshot.Checkpoint;
 import io.holdfast.statemachine.snapshot.PinnedState;
 import io.holdfast.statemachine.snapshot.StateFacts;
+import io.micrometer.core.instrument.Timer;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,6 +47,7 @@ final class NodeOperations implements Operations, AutoCloseable {
     private final String nodeId;
     private final String version;
     private final Cluster cluster;
+    private final Timer commits;
     private final ExecutorService changes = new ThreadPoolExecutor(
             0, 1, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), new DefaultThreadFactory("holdfast-change", true));
     private volatile @Nullable RaftNode raft;
@@ -56,7 +58,8 @@ final class NodeOperations implements Operations, AutoCloseable {
      *
      * @param version version of the software, which backups contain
      */
-    NodeOperations(String nodeId, String version, Cluster cluster) {
+    NodeOperations(String nodeId, String version, Cluster cluster, Timer commits) {
+        this.commits = commits;
         this.nodeId = nodeId;
         this.version = version;
         this.cluster = cluster;
@@ -66,6 +69,11 @@ final class NodeOperations implements Operations, AutoCloseable {
     void start(RaftNode started, Supplier<Health> source) {
         raft = started;
         health = source;
+    }
+
+    @Override
+    public Commits commits() {
+        return new Commits(commits.count(), (long) commits.totalTime(TimeUnit.NANOSECONDS));
     }
 
     @Override
