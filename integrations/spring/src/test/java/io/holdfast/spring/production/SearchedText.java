@@ -1,0 +1,55 @@
+package io.holdfast.spring.production;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** A page of the manual, a part of it, or the answer of a program, from which the test takes what it needs. */
+record SearchedText(String text) {
+    static SearchedText read(Path file) throws IOException {
+        return new SearchedText(Files.readString(file));
+    }
+
+    /** Returns the text between a heading of the second level and the next heading. */
+    SearchedText section(String title) {
+        return new SearchedText(
+                all("(?ms)^## " + Pattern.quote(title) + "\n(.*?)(?=^##|\\z)").getFirst());
+    }
+
+    /** Returns the fenced blocks of a language; the empty name selects those without one. */
+    List<String> blocks(String language) {
+        List<String> blocks = Pattern.compile("(?ms)^```(\\w*)\n(.*?)^```$")
+                .matcher(text)
+                .results()
+                .filter(it -> it.group(1).equals(language))
+                .map(it -> it.group(2))
+                .toList();
+        assertThat(blocks).as("blocks of the language '%s'", language).isNotEmpty();
+        return blocks;
+    }
+
+    /** Returns the commands that follow a prompt. */
+    List<String> prompted() {
+        return all("(?m)^\\$ (.*)$");
+    }
+
+    /** Returns the code within sentences and tables that begins with a text. */
+    List<String> inline(String start) {
+        return all("`(" + Pattern.quote(start) + "[^`\n]*)`");
+    }
+
+    /** Returns the first group of each match. Fails if there is none, so that a changed page cannot empty a test. */
+    List<String> all(String regex) {
+        List<String> found = Pattern.compile(regex)
+                .matcher(text)
+                .results()
+                .map(it -> it.group(1))
+                .toList();
+        assertThat(found).as("matches of %s", regex).isNotEmpty();
+        return found;
+    }
+}
