@@ -178,7 +178,9 @@ public final class ClientBuilder {
      * Replaces the clocks, threads and connections of the client, for test kits. Applications can test with
      * {@code InMemoryHoldfast} from the module {@code lock-testing}.
      *
-     * @param replacements what to use instead
+     * @param replacements what to use instead. Their connections use neither {@link #tls} nor {@link #accessToken}, so
+     *     {@link #build} refuses these settings unless the connections stay {@linkplain Endpoints#isInProcess in this
+     *     process}
      * @return this
      */
     public ClientBuilder ports(ClientPorts replacements) {
@@ -190,6 +192,15 @@ public final class ClientBuilder {
     public HoldfastClient build() {
         if (endpoints.isEmpty()) {
             throw new HoldfastException.InvalidArgument("endpoints", "no endpoint is given; at least one is needed");
+        }
+        if (ports.isPresent()
+                && !ports.get().endpoints().isInProcess()
+                && (tls.isPresent() || accessToken.isPresent())) {
+            String setting = tls.isPresent() ? "tls" : "access_token";
+            throw new HoldfastException.InvalidArgument(
+                    setting,
+                    setting
+                            + " has no effect on the connections that were given to ports(); set it there, or leave out ports()");
         }
         if (accessToken.isPresent() && tls.isEmpty() && ports.isEmpty() && !Loopback.isAll(endpoints)) {
             LoggerFactory.getLogger(ClientBuilder.class)

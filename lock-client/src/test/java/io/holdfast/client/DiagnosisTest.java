@@ -42,6 +42,19 @@ class DiagnosisTest {
     }
 
     @Test
+    void security_settings_that_replaced_connections_would_ignore_are_refused() {
+        try (Agenda agenda = Agenda.thread()) {
+            ClientBuilder builder = HoldfastClient.builder()
+                    .endpoints(List.of("n1:1"))
+                    .ports(new ClientPorts(ClientClock.SYSTEM, agenda, cluster, Runnable::run));
+
+            assertThatThrownBy(builder.accessToken("0123456789abcdef")::build)
+                    .hasMessageContaining("access_token has no effect");
+            assertThatThrownBy(builder.tls(ClientTls.SYSTEM)::build).hasMessageContaining("tls has no effect");
+        }
+    }
+
+    @Test
     void a_lock_without_a_label_names_user_host_process_and_application() throws Exception {
         var unused = client.acquire(LockRequest.of("a"));
         var unusedToo = client.acquire(LockRequest.of("b").withLabel("mine"));

@@ -69,6 +69,11 @@ final class VirtualProcess implements ClientClock, Agenda, Endpoints, ClientInte
     }
 
     @Override
+    public boolean isInProcess() {
+        return true;
+    }
+
+    @Override
     public long jitter(long nanos) {
         return jitter.applyAsLong(nanos);
     }

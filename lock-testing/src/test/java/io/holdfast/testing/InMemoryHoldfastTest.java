@@ -8,6 +8,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.client.ClientTls;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
@@ -39,6 +40,14 @@ class InMemoryHoldfastTest {
     @AfterEach
     void close() {
         holdfast.close();
+    }
+
+    @Test
+    void a_client_in_memory_accepts_the_security_settings_of_production() throws InterruptedException {
+        HoldfastClient secured =
+                holdfast.newClient(it -> it.tls(ClientTls.SYSTEM).accessToken("0123456789abcdef"));
+
+        assertThat(secured.get(NAME, false)).isEmpty();
     }
 
     @Test

@@ -90,4 +90,9 @@ public interface Endpoints extends AutoCloseable {
 
     @Override
     void close();
+
+    /** {@return whether no request leaves this process, so that there is nothing to encrypt} */
+    default boolean isInProcess() {
+        return false;
+    }
 }
