@@ -106,6 +106,7 @@ public final class ConfigFile {
                 ConfigKeys.TICK_MAX_STEP.name(),
                 value(ConfigKeys.TICK_MAX_INTERVAL).multipliedBy(2));
         checkCombinations();
+        refuseBlankProtection();
         List<String> known = new ArrayList<>();
         keys.forEach(key -> known.add(key.name()));
         known.add(ConfigKeys.MEMBERS);
@@ -114,11 +115,6 @@ public final class ConfigFile {
     }
 
     private <T> void readValue(ConfigKey<T> key) {
-        // A template whose variable is not set must not switch protection off.
-        boolean isProtection = key.name().matches("tls\\..*|access\\.tokens|.*\\.password-file");
-        if (isProtection && !top.isSet(key.name()) && top.find(key.name()).isPresent()) {
-            top.report(top.lineOf(key.name()), key.name(), "has no value; it must be " + key.limit());
-        }
         top.read(key).or(key::defaultValue).ifPresent(value -> values.put(key.name(), resolve(key, value)));
     }
 
@@ -183,6 +179,35 @@ public final class ConfigFile {
                 ConfigKeys.TLS_CA,
                 needed,
                 ConfigKeys.TLS_CERTIFICATE);
+    }
+
+    /**
+     * Refuses a blank key that leaves a port open to other machines, because a template whose variable is not set must
+     * not switch protection off. Any other blank key has its default.
+     */
+    private void refuseBlankProtection() {
+        new ServerConfig(file, List.of(), doors, values).listening().forEach((bind, port) -> {
+            if (port.isLoopback()
+                    || bind.equals(ConfigKeys.BIND_RAFT.name())
+                    || bind.equals(ConfigKeys.BIND_METRICS.name())) {
+                return;
+            }
+            ConfigKey<?> tls = value(ConfigKeys.TLS_CERTIFICATE).isPresent()
+                    ? ConfigKeys.TLS_CLIENT_CA
+                    : ConfigKeys.TLS_CERTIFICATE;
+            String password = bind.substring("bind.".length()) + ".password-file";
+            for (String key : List.of(tls.name(), ConfigKeys.ACCESS_TOKENS.name(), password)) {
+                if (top.find(key).orElse(null) instanceof Node.Nothing it
+                        && it.isBlank()
+                        && problems.stream().noneMatch(problem -> problem.key().equals(key))) {
+                    top.report(
+                            top.lineOf(key),
+                            key,
+                            "is blank, so it does not protect the port " + port
+                                    + "; it must be a file, or none if that is intended");
+                }
+            }
+        });
     }
 
     /**

@@ -40,8 +40,8 @@ final class YamlFile {
         /** A single value, as written in the file. */
         record Scalar(int line, String text) implements Node {}
 
-        /** A key without a value. */
-        record Nothing(int line) implements Node {}
+        /** A key without a value: either blank, or with {@code null} or {@code ~}. */
+        record Nothing(int line, boolean isBlank) implements Node {}
 
         /** Keys with values, in the order of the file. */
         record Mapping(int line, Map<String, Node> entries) implements Node {}
@@ -133,7 +133,7 @@ final class YamlFile {
         return switch (parser.currentToken()) {
             case START_OBJECT -> mapping(parser);
             case START_ARRAY -> items(parser);
-            case VALUE_NULL -> new Node.Nothing(line(parser));
+            case VALUE_NULL -> new Node.Nothing(line(parser), parser.getText().isEmpty());
             default -> new Node.Scalar(line(parser), InvisibleCharacters.strip(parser.getText()));
         };
     }

@@ -109,11 +109,34 @@ class ConfigFileTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"tls:\n  client-ca:", "tls:\n  raft:", "access:\n  tokens:"})
-    void a_security_setting_without_a_value_is_refused(String keys) throws Exception {
+    @ValueSource(
+            strings = {
+                "bind: {client: '0.0.0.0:7401'}\ntls:\n  certificate:\n  key:",
+                "bind: {client: '0.0.0.0:7401'}\ntls:\n  certificate: any\n  key: any\n  client-ca:",
+                "bind: {client: '0.0.0.0:7401', http: '0.0.0.0:7431'}\naccess:\n  tokens:",
+                "bind: {redis: '0.0.0.0:6379'}\nredis:\n  password-file:"
+            })
+    void a_blank_key_that_leaves_a_port_open_to_other_machines_is_refused(String keys) throws Exception {
+        Files.writeString(folder.resolve("any"), "");
+
         assertThat(problems(MINIMAL + keys + "\n"))
                 .singleElement()
-                .satisfies(problem -> assertThat(problem.message()).contains(" has no value; it must be "));
+                .satisfies(problem ->
+                        assertThat(problem.message()).contains(" is blank, so it does not protect the port 0.0.0.0:"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "tls:\n  certificate:\n  key:\n  ca:\n  client-ca:\n  raft:\naccess:\n  tokens:",
+                "bind: {client: '0.0.0.0:7401'}\ntls:\n  certificate: null\naccess:\n  tokens: ~",
+                "bind: {client: '0.0.0.0:7401'}\ntls:\n  certificate: none\n  key:\n  client-ca:\nredis:\n  password-file:",
+                "bind: {client: '0.0.0.0:7401'}\ntls:\n  certificate: any\n  key: any\n  ca:"
+            })
+    void a_blank_key_that_opens_nothing_has_its_default(String keys) throws Exception {
+        Files.writeString(folder.resolve("any"), "");
+
+        assertThat(load(MINIMAL + keys + "\n").get(ConfigKeys.TLS_CLIENT_CA)).isEmpty();
     }
 
     @Test
