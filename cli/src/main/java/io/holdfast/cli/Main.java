@@ -26,8 +26,8 @@ import picocli.CommandLine.ParseResult;
 
 /** The {@code holdfast} command. */
 public final class Main {
-    /** The reasons for which a command fails that has not found a lock or its owner. */
-    private static final Set<String> NOT_FOUND = Set.of("NOT_HELD", "FREE", "NOT_WAITING");
+    /** The reasons for which a command fails that has not found the owner of a lock. */
+    private static final Set<String> NOT_FOUND = Set.of("NOT_HELD", "NOT_WAITING");
 
     private Main() {}
 
@@ -56,7 +56,7 @@ public final class Main {
             if (words.isEmpty() || !words.get(0).equals("server")) {
                 SilentLogging.use();
             }
-            return execute(words, NameConverter.Spelling.USUAL, null);
+            return execute(words, null);
         } catch (CommandFailure e) {
             return report(e, isJson);
         } catch (Error e) { // picocli handles only exceptions; without this, the exit code would be 1, "not obtained"
@@ -95,18 +95,16 @@ public final class Main {
     /**
      * Runs a command.
      *
-     * @param spelling how to read names and owners with invisible characters
-     * @param earlier the failure of the first try, if this is another one
+     * @param earlier the failure of a first try, which removed invisible characters from the id of the owner; if it is
+     *     given, the id is used as typed
      */
-    private static int execute(List<String> words, NameConverter.Spelling spelling, @Nullable Exception earlier) {
-        CommandLine line = commandLine(words, spelling);
+    private static int execute(List<String> words, @Nullable Exception earlier) {
+        CommandLine line =
+                commandLine(words, earlier == null ? CommandLine.defaultFactory() : NameConverter.exactOwners());
         line.setExecutionExceptionHandler((e, command, parsed) -> {
             boolean isNotFound = e instanceof CommandFailure failure && NOT_FOUND.contains(failure.reason());
-            if (isNotFound && spelling != NameConverter.Spelling.STRIPPED_NAME && hasInvisibleCharacters(words)) {
-                return execute(
-                        words,
-                        earlier == null ? NameConverter.Spelling.EXACT_OWNER : NameConverter.Spelling.STRIPPED_NAME,
-                        earlier == null ? e : earlier);
+            if (earlier == null && isNotFound && hasInvisibleCharacters(words)) {
+                return execute(words, e);
             }
             return report(earlier == null ? e : earlier, wantsJson(parsed));
         });

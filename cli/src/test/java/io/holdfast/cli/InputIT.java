@@ -80,55 +80,56 @@ final class InputIT {
     }
 
     @Test
-    void the_same_bytes_are_the_same_lock_for_all_clients_and_commands() throws Exception {
+    void no_command_acquires_a_name_with_invisible_characters() throws Exception {
+        String at = "--endpoints=" + node.endpoint();
+        for (CommandLineRun refused : List.of(
+                holdfast("acquire", BYTE_ORDER_MARK + "new/1"),
+                holdfast("elect", "new/" + BYTE_ORDER_MARK + "1", "--value", "v"),
+                holdfast("lock-all", "new/1", BYTE_ORDER_MARK + "new/2"),
+                CommandLineRun.of("run", at, BYTE_ORDER_MARK + "new/1", "--", "true"))) {
+            assertThat(refused.code()).isEqualTo(2);
+            assertThat(refused.err()).contains("NAME is \"", "\\ufeff", "U+FEFF (byte-order mark); remove it");
+        }
+        assertThat(holdfast("acquire", "new/1\u00a0\r").err()).contains("\"new/1\\u00a0\"", "U+00A0 (no-break space)");
+        assertThat(client.list("", false)).noneMatch(lock -> lock.name().contains("new/"));
+
+        assertThat(holdfast("acquire", "new/1\r", "--owner", BYTE_ORDER_MARK + "w", "--ttl", "1h")
+                        .code())
+                .isZero();
+        assertThat(client.get("new/1", false).orElseThrow().holders().getFirst().owner())
+                .isEqualTo("w");
+        assertThat(holdfast("acquire", "new/1 ", "--ttl", "1h").err()).contains("warning: the spaces in new/1\\u0020 ");
+    }
+
+    @Test
+    void a_lock_whose_name_has_invisible_characters_is_found_renewed_revoked_and_released() throws Exception {
         String name = BYTE_ORDER_MARK + "bom/1\u00a0";
         String shown = "\\ufeffbom/1\\u00a0";
         String owner = BYTE_ORDER_MARK + "w";
         long token = acquire(name, owner);
+        var unused = acquire("bom/1", owner);
 
-        assertThat(holdfast("acquire", name)).satisfies(it -> {
-            assertThat(it.code()).isEqualTo(1);
-            assertThat(it.err()).contains("warning: " + shown + " has invisible", shown + " is locked by \\ufeffw");
-        });
-        assertThat(holdfast("history", name).out()).contains("acquired " + shown);
-        assertThat(holdfast("revoke", name).err()).contains(shown + " is locked by ");
-        assertThat(holdfast("renew", name, "--owner", owner).code()).isZero();
-        assertThat(holdfast("revoke", name, "--if-token", "" + token, "--grace", "0", "--reason", "test", "--yes")
+        assertThat(holdfast("list", BYTE_ORDER_MARK + "bom/").out()).contains(shown + " ");
+        assertThat(holdfast("top", "--once").out()).contains(shown + " ");
+        assertThat(holdfast("renew", name, "--owner", owner).out()).startsWith(shown);
+        assertThat(holdfast("revoke", name, "--if-token", "" + token, "--grace", "1m", "--reason", "test", "--yes")
                         .out())
                 .startsWith(shown + " is revoked");
-
-        assertThat(holdfast("acquire", name + "\r", "--owner", owner, "--ttl", "1h")
-                        .code())
-                .isZero();
-        assertThat(client.get(name, false).orElseThrow().holders().getFirst().owner())
-                .isEqualTo("w");
-        assertThat(holdfast("release", name, "--owner", owner).code()).isZero();
+        assertThat(holdfast("release", name, "--owner", owner).out()).startsWith(shown + " released");
+        assertThat(holdfast("history", name).out()).contains("acquired " + shown);
         assertThat(client.get(name, false)).isEmpty();
+        assertThat(client.get("bom/1", false)).isPresent();
     }
 
     @Test
-    void a_name_that_looks_like_a_held_lock_is_not_acquired_but_finds_that_lock() throws Exception {
-        var unused = acquire("alike/1", "w");
-        unused = acquire("alike/1 ", "w");
+    void a_name_from_a_file_with_a_byte_order_mark_finds_the_lock_without_it() throws Exception {
+        long token = acquire("alike/1", "w");
+        String name = BYTE_ORDER_MARK + "alike/1\r";
 
-        assertThat(CommandLineRun.of(
-                        "run",
-                        "--endpoints",
-                        node.endpoint(),
-                        "--timeout",
-                        "1m",
-                        BYTE_ORDER_MARK + "alike/1",
-                        "--",
-                        "true"))
-                .satisfies(it -> {
-                    assertThat(it.code()).isNotZero();
-                    assertThat(it.err()).contains("another lock than alike/1, which is in use");
-                });
-        assertThat(holdfast("acquire", "alike/" + BYTE_ORDER_MARK + "1").code()).isEqualTo(1);
-        assertThat(holdfast("list", "alike/").out()).contains("alike/1\\u0020 ");
-        assertThat(holdfast("release", BYTE_ORDER_MARK + "alike/1", "--owner", "w")
-                        .code())
-                .isZero();
+        assertThat(holdfast("check", name, "" + token).out()).startsWith("CURRENT");
+        assertThat(holdfast("history", name).out()).contains("acquired alike/1");
+        assertThat(holdfast("list", name).out()).contains("alike/1 ");
+        assertThat(holdfast("release", name, "--owner", "w").code()).isZero();
         assertThat(client.get("alike/1", false)).isEmpty();
     }
 

@@ -217,6 +217,7 @@ final class OperatorsIT {
         String[] confirmed = {"restore", backup.toString(), "--config", config.toString(), "--force-new-epoch"};
         assertThat(CommandLineRun.of(confirmed).out())
                 .startsWith("restored   n1 of cluster next, in " + folder.resolve("new") + "\nfrom       " + backup)
+                .contains("principals and access tokens that were removed after the backup work again")
                 .endsWith("\nnext       start the node\n");
         assertThat(CommandLineRun.of(confirmed)).satisfies(it -> {
             assertThat(it.code()).isEqualTo(2);

@@ -94,7 +94,8 @@ class PermissionsIT {
         assertThat(run("auth", "create", "shop", "--allow", "acquire=orders/").code())
                 .isZero();
         Path file = token("shop");
-        assertThat(run("auth", "enable").code()).isZero();
+        assertThat(run("auth", "enable"))
+                .isEqualTo(new CommandLineRun(0, "", "requests without credentials are refused from now on\n"));
 
         assertThat(run("auth", "list", "--access-token-file", admin).out()).contains("shop", "acquire=orders/");
         List<HoldfastClient> clients = new ArrayList<>();

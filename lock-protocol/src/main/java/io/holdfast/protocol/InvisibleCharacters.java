@@ -3,6 +3,7 @@ package io.holdfast.protocol;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.IntStream;
 
 /**
  * Finds characters that nobody sees, such as the byte-order mark that editors put at the start of a file.
@@ -37,14 +38,17 @@ public final class InvisibleCharacters {
     }
 
     /**
-     * Looks for an invisible character inside a text.
+     * Looks for an invisible character in a text: one that {@link #strip} would remove, or one inside.
      *
-     * @param text a text from which {@link #strip} has removed those at its start and end
+     * @param text any text
      * @return the name of the first one, such as {@code U+FEFF (byte-order mark)}
      */
     public static Optional<String> findIn(String text) {
-        OptionalInt first =
-                text.codePoints().filter(InvisibleCharacters::isInvisible).findFirst();
+        int[] all = text.codePoints().toArray();
+        OptionalInt first = IntStream.range(0, all.length)
+                .filter(i -> (i == 0 || i == all.length - 1) ? isInvisibleAtEdge(all[i]) : isInvisible(all[i]))
+                .map(i -> all[i])
+                .findFirst();
         return first.isPresent() ? Optional.of(name(first.getAsInt())) : Optional.empty();
     }
 
@@ -94,18 +98,6 @@ public final class InvisibleCharacters {
             shown.append(isHidden ? String.format(Locale.ROOT, "\\u%04x", c) : Character.toString(c));
         }
         return shown.toString();
-    }
-
-    /**
-     * Removes all invisible characters.
-     *
-     * @param text any text
-     * @return the text as {@link #strip} returns it, and without invisible characters inside
-     */
-    public static String remove(String text) {
-        StringBuilder visible = new StringBuilder();
-        strip(text).codePoints().filter(c -> !isInvisible(c)).forEach(visible::appendCodePoint);
-        return visible.toString();
     }
 
     private static boolean isInvisibleAtEdge(int c) {

@@ -86,7 +86,7 @@ final class LockCheck {
         String waiting = lock.waiterCount() == 1
                 ? "1 client has waited for " + Durations.text(longest)
                 : lock.waiterCount() + " clients wait, the first for " + Durations.text(longest);
-        return InvisibleCharacters.showName(lock.name()) + " is held by " + owner + " for "
+        return InvisibleCharacters.showName(lock.name()) + " is held by " + InvisibleCharacters.escape(owner) + " for "
                 + Durations.text(holder.held()) + "; " + waiting;
     }
 

@@ -35,6 +35,7 @@ public final class GetCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        name = NameConverter.existing(client, name);
         Optional<LockInfo> found = stale.read(() -> client.stale().get(name), () -> client.get(name, false));
         if (!isJson()) {
             stale.printNote();

@@ -66,6 +66,10 @@ public final class HistoryCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        name = NameConverter.existing(
+                name,
+                exact -> client.get(exact, false).isPresent()
+                        || !client.inspect().history(exact, 1).events().isEmpty());
         if (at == null) {
             return showEvents(client.inspect().history(name, last));
         }
@@ -169,7 +173,9 @@ public final class HistoryCommand extends ClientCommand {
         if (known.holds().isEmpty()) {
             return InvisibleCharacters.showName(name) + "  nobody held it " + moment;
         }
-        StringBuilder text = new StringBuilder(name).append("  ").append(moment);
+        StringBuilder text = new StringBuilder(InvisibleCharacters.showName(name))
+                .append("  ")
+                .append(moment);
         if (known.isAmbiguous()) {
             text.append("\n  ambiguous: the nodes' clocks showed this time more than once, with different holders");
         }

@@ -34,6 +34,8 @@ public final class ListCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        prefix = NameConverter.existing(
+                prefix, exact -> !client.list(exact, false).isEmpty());
         List<LockInfo> locks = stale.read(() -> client.stale().list(prefix), () -> client.list(prefix, false));
         if (isJson()) {
             locks.forEach(

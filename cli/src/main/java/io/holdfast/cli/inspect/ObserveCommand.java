@@ -36,6 +36,7 @@ public final class ObserveCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        name = NameConverter.existing(client, name);
         if (count < 0) {
             throw CommandFailure.usage("--count", "--count is " + count + "; it must be 0 or more");
         }

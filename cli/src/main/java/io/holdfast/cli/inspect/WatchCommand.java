@@ -52,6 +52,8 @@ public final class WatchCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        prefix = NameConverter.existing(
+                prefix, exact -> !client.list(exact, false).isEmpty());
         if (isExact && prefix.isEmpty()) {
             throw CommandFailure.usage("PREFIX", "--exact needs the name of a lock");
         }

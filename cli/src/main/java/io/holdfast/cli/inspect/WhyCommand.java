@@ -38,6 +38,7 @@ public final class WhyCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        name = NameConverter.existing(client, name);
         Optional<Owner> waiting = owner.owner();
         if (waiting.isEmpty()) {
             LockInfo lock = client.get(name, false)

@@ -56,7 +56,7 @@ public final class AcquireCommand extends TokenCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
-        NameConverter.checkLookAlike(client, name);
+        NameConverter.checkNewLock(name);
         if (isRenewing && !options.hasOwner()) {
             throw CommandFailure.usage(
                     "--or-renew", "--or-renew needs --owner: a new owner cannot have the lock already");

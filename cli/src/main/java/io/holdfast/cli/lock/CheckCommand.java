@@ -33,6 +33,7 @@ public final class CheckCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        name = NameConverter.existing(client, name);
         JsonObject json = new JsonObject().put("name", name).put("token", token);
         return switch (client.check(name, token)) {
             case TokenCheck.Current it ->

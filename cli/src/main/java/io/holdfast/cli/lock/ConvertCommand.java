@@ -45,6 +45,7 @@ public final class ConvertCommand extends TokenCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        name = NameConverter.existing(client, name);
         Mode mode = to == To.shared ? Mode.SHARED : Mode.EXCLUSIVE;
         return switch (client.holds().convert(name, hold.owner(), hold.token(), mode)) {
             case Conversion.Converted it -> print(it.grant());

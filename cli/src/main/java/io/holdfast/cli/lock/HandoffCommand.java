@@ -61,6 +61,7 @@ public final class HandoffCommand extends TokenCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        name = NameConverter.existing(client, name);
         Owner target = target();
         String id = LockText.ownerId(target);
         return switch (client.holds().handOff(name, hold.owner(), hold.token(), target, ttl, label)) {

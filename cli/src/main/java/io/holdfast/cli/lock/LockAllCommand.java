@@ -52,9 +52,7 @@ public final class LockAllCommand extends TokenCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
-        for (String name : names) {
-            NameConverter.checkLookAlike(client, name);
-        }
+        names.forEach(NameConverter::checkNewLock);
         Terms terms = isShared ? Terms.PLAIN.withMode(Mode.SHARED) : Terms.PLAIN;
         LockSetRequest request = new LockSetRequest(
                 names.stream().map(name -> new Want(name, terms)).toList(),

@@ -55,6 +55,7 @@ final class LockedRun {
     /** {@return the request for the lock, after a check of the names in it} */
     static LockRequest request(String name, @Nullable String owner, LeaseOptions lease) {
         Arguments.requireUtf8(name);
+        NameConverter.checkNewLock(name);
         if (owner != null) {
             NameConverter.requireVisible("--owner", owner);
         }
@@ -83,13 +84,7 @@ final class LockedRun {
             WaitingLine waiting = new WaitingLine(request.name());
             Acquisition acquisition;
             try {
-                acquisition = signals.interrupting(() -> {
-                    NameConverter.checkLookAlike(client, request.name());
-                    return client.acquire(request, waiting::show);
-                });
-            } catch (CommandFailure e) {
-                Printer.note("holdfast: not obtained: " + e.getMessage());
-                return conflictExitCode;
+                acquisition = signals.interrupting(() -> client.acquire(request, waiting::show));
             } catch (InterruptedException e) {
                 tell("stopped waiting");
                 return signals.exitCode();

@@ -37,6 +37,7 @@ public final class ProclaimCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        name = NameConverter.existing(client, name);
         return switch (client.holds().proclaim(name, hold.owner(), hold.token(), value)) {
             case Proclamation.Proclaimed it ->
                 print(

@@ -14,6 +14,8 @@ import io.holdfast.client.Mode;
 import io.holdfast.client.Owner;
 import io.holdfast.client.ReleaseResult;
 import io.holdfast.client.TokenCheck;
+import io.holdfast.protocol.InvisibleCharacters;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -62,14 +64,17 @@ public final class ReleaseCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        List<String> existing = new ArrayList<>();
+        for (String name : names) {
+            existing.add(NameConverter.existing(client, name));
+        }
+        names = existing;
         if (permits != null && names.size() > 1) {
             throw CommandFailure.usage("permits", "--permits needs exactly one NAME");
         }
         return switch (release(client)) {
             case ReleaseResult.Released it ->
-                print(
-                        json(it.token()).put("released", true),
-                        String.join(", ", names) + " released (token " + it.token() + ")");
+                print(json(it.token()).put("released", true), all() + " released (token " + it.token() + ")");
             case ReleaseResult.PermitsReleased it -> printPermits(it);
             case ReleaseResult.NotHeld no -> throw LockText.notHeld(shown(), no.holder());
             case ReleaseResult.FewerPermits no ->
@@ -127,7 +132,12 @@ public final class ReleaseCommand extends ClientCommand {
     }
 
     private String shown() {
-        return names.size() == 1 ? names.get(0) : "each of " + String.join(", ", names);
+        return names.size() == 1 ? all() : "each of " + all();
+    }
+
+    private String all() {
+        return String.join(
+                ", ", names.stream().map(InvisibleCharacters::showName).toList());
     }
 
     private JsonObject json(long token) {

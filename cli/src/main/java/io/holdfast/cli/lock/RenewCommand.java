@@ -62,6 +62,7 @@ public final class RenewCommand extends TokenCommand {
         if (name == null) {
             throw CommandFailure.usage("name", "NAME is missing: which lock of this owner?");
         }
+        name = NameConverter.existing(client, name);
         return switch (client.renew(name, ownerId, hold.token(), Optional.ofNullable(ttl))) {
             case Renewal.Renewed it -> print(it.grant());
             case Renewal.NotHeld no -> throw LockText.notHeld(name, no.holder());

@@ -78,6 +78,7 @@ public final class RevokeCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
+        name = NameConverter.existing(client, name);
         if (token == null || reason == null) {
             throw MissingHold.failure(client, name, spec, "revoke", this::missing);
         }

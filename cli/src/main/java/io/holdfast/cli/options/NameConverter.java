@@ -5,37 +5,26 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.protocol.InvisibleCharacters;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.IFactory;
 import picocli.CommandLine.ITypeConverter;
 
 /**
- * Reads the name of a lock. As on all ports, the name is exactly its bytes, so that the same bytes never name two
- * locks. Only control characters at its start and end are removed, such as the line end of a Windows file: no lock can
- * have them.
+ * Reads the name of a lock. As on all ports, the name is exactly its bytes. Only control characters at its start and
+ * end are removed, such as the line end of a Windows file: no lock can have them.
+ *
+ * <p>No command acquires a name with other invisible characters. If it kept them, a client with the clean name would be
+ * a second holder. If it removed them, a client that sends the same bytes to another port would be one.
  */
 public final class NameConverter implements ITypeConverter<String> {
     private static final Pattern CONTROLS_AT_EDGES = Pattern.compile("^\\p{Cc}+|\\p{Cc}+\\z");
 
-    private final UnaryOperator<String> rule;
-
     /** For picocli. */
-    NameConverter() {
-        this(NameConverter::exact);
-    }
-
-    private NameConverter(UnaryOperator<String> rule) {
-        this.rule = rule;
-    }
+    NameConverter() {}
 
     @Override
     public String convert(String text) {
-        return rule.apply(text);
-    }
-
-    private static String exact(String text) {
         return CONTROLS_AT_EDGES.matcher(text).replaceAll("");
     }
 
@@ -49,65 +38,61 @@ public final class NameConverter implements ITypeConverter<String> {
         }
     }
 
-    /** The ways to read names and owners. A command that does not find its lock or owner tries the next one. */
-    public enum Spelling implements IFactory {
-        /** As for a new lock. */
-        USUAL,
-        /** For an owner whose id has invisible characters, because it has used another client. */
-        EXACT_OWNER,
-        /** For a lock of an earlier version of this program, which removed invisible characters from its name. */
-        STRIPPED_NAME;
+    /** {@return a factory of picocli whose commands keep the invisible characters in the id of an owner} */
+    public static IFactory exactOwners() {
+        return new IFactory() {
+            @Override
+            @SuppressWarnings("unchecked") // picocli uses a converter only as an ITypeConverter
+            public <K> K create(Class<K> type) throws Exception {
+                return type == OwnerId.class
+                        ? (K) new NameConverter()
+                        : CommandLine.defaultFactory().create(type);
+            }
+        };
+    }
 
-        @Override
-        @SuppressWarnings("unchecked") // picocli uses a converter only as an ITypeConverter
-        public <K> K create(Class<K> type) throws Exception {
-            if (this == EXACT_OWNER && type == OwnerId.class) {
-                return (K) new NameConverter();
-            }
-            if (this == STRIPPED_NAME && type == NameConverter.class) {
-                return type.cast(new NameConverter(InvisibleCharacters::strip));
-            }
-            return CommandLine.defaultFactory().create(type);
+    /** Refuses to acquire a name with invisible characters, and warns about spaces that are easy to overlook. */
+    public static void checkNewLock(String name) {
+        requireVisible("NAME", name);
+        String shown = InvisibleCharacters.showName(name);
+        if (!shown.equals(name)) {
+            Printer.note("holdfast: warning: the spaces in " + shown + " are part of the name of the lock");
         }
     }
 
     /**
-     * Warns about invisible characters in the name of a lock that a command is about to acquire.
+     * Rejects an invisible character in the name of a new lock or owner.
      *
-     * @throws CommandFailure if the lock that looks the same is in use, because the user probably means that one
-     */
-    public static void checkLookAlike(HoldfastClient client, String name) throws InterruptedException {
-        String plain = InvisibleCharacters.remove(name);
-        if (plain.equals(name) || plain.isEmpty()) {
-            return;
-        }
-        String problem = InvisibleCharacters.showName(name) + " has invisible characters, so it is another lock than "
-                + InvisibleCharacters.showName(plain);
-        if (isInUse(client, plain)) {
-            throw CommandFailure.no("HELD", problem + ", which is in use; remove them from the name");
-        }
-        Printer.note("holdfast: warning: " + problem);
-    }
-
-    private static boolean isInUse(HoldfastClient client, String name) throws InterruptedException {
-        try {
-            return client.get(name, false).isPresent();
-        } catch (HoldfastException.Denied e) {
-            return false; // this principal cannot mean a lock that it may not even read
-        }
-    }
-
-    /**
-     * Rejects an invisible character inside the id of a new owner, because users could not type that id again.
-     *
-     * @param field the option, such as {@code --owner}
+     * @param field the option or argument, such as {@code --owner}
      */
     public static void requireVisible(String field, String text) {
         InvisibleCharacters.findIn(text).ifPresent(it -> {
             throw CommandFailure.usage(
                     field,
-                    field + " is \"" + InvisibleCharacters.escape(text) + "\", with the invisible character " + it
+                    field + " is \"" + InvisibleCharacters.showName(text) + "\", with the invisible character " + it
                             + "; remove it");
         });
+    }
+
+    /** Asks the cluster whether it knows a name. */
+    @FunctionalInterface
+    public interface Lookup {
+        /** {@return whether a lock has exactly this name} */
+        boolean finds(String name) throws InterruptedException;
+    }
+
+    /** {@return the name if that lock is in use, otherwise the name without invisible characters at its edges} */
+    public static String existing(HoldfastClient client, String name) throws InterruptedException {
+        return existing(name, exact -> client.get(exact, false).isPresent());
+    }
+
+    /** {@return the name if the lookup finds it, otherwise the name without invisible characters at its edges} */
+    public static String existing(String name, Lookup lookup) throws InterruptedException {
+        String plain = InvisibleCharacters.strip(name);
+        try {
+            return plain.equals(name) || lookup.finds(name) ? name : plain;
+        } catch (HoldfastException.Denied e) {
+            return plain; // a byte-order mark puts the name outside the prefix of a principal
+        }
     }
 }
