@@ -188,3 +188,24 @@ tests:
       - <<: *firing
         exp_samples:
           - { labels: '{alertname="HoldfastLeasesExpire", cluster="a", severity="warning"}', value: 1 }
+  - name: a target of a vanishes, as that of a pod without a host does
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="a", instance="a2"}', values: 1 1 stale }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_members{job="holdfast", cluster="a", instance="a1"}', values: 2x30 }
+      - { series: 'holdfast_members{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastNodeMissing", cluster="a", severity="warning"}', value: 1 }
+  - name: all targets of a vanish
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1 1 stale }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastUnreachable", cluster="a", severity="critical"}', value: 1 }

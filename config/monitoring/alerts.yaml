@@ -10,8 +10,11 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations: { summary: "No lock can be granted: start the nodes that are down" }
+      # A cluster whose targets have vanished is remembered for an hour.
       - alert: HoldfastUnreachable
-        expr: max by (cluster) (up{job="holdfast"}) == 0 or absent(up{job="holdfast"})
+        expr: >-
+          (max by (cluster) (up{job="holdfast"}) or 0 * max by (cluster) (max_over_time(up{job="holdfast"}[1h]))) == 0
+          or absent_over_time(up{job="holdfast"}[1h])
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "Prometheus reads no node: all are down, or they refuse its credentials" }
@@ -20,6 +23,12 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations: { summary: "Prometheus cannot read this node: run holdfast doctor" }
+      # A pod without a host has no address, so it is no target.
+      - alert: HoldfastNodeMissing
+        expr: count by (cluster) (up{job="holdfast"}) < max by (cluster) (holdfast_members{job="holdfast"})
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "The cluster has more members than Prometheus has targets: run holdfast doctor" }
       - alert: HoldfastDisk
         expr: >-
           holdfast_disk_bad{job="holdfast"} == 1
