@@ -15,7 +15,8 @@ const LISTS = [
 export function overview(root) {
   const rankings = {}
   const render = () => update(root, sentence(),
-    scopeNote('Counts and deadlocks need the permission read for all locks.'), deadlockNote(cluster.waits || []), figures(), lists(rankings), h('h2', null, 'Nodes'), nodeTable())
+    scopeNote('Counts and deadlocks need the permission read for all locks.'), deadlockNote(cluster.waits || []),
+    !isLimited() && figures(), lists(rankings), h('h2', null, 'Nodes'), nodeTable())
   cluster.addEventListener('change', render)
   const stop = repeat(900, async signal => {
     await Promise.all(LISTS.map(async ({ by }) => {

@@ -304,7 +304,7 @@ final class ConsoleIT {
             awaitText("Not known. This ranking needs the permission read for all locks.");
             assertThat(text())
                     .contains("The principal shop can see only locks that begin with orders/ or reports/.")
-                    .doesNotContain("No lock is held", "No lease has expired");
+                    .doesNotContain("No lock is held", "No lease has expired", "Grants per second");
             look("limited-locks", "#/locks", "reports/daily");
             assertThat(text()).contains("orders/4711").doesNotContain("payments/");
             look("limited-events", "#/events", "orders/4712");

@@ -1,5 +1,9 @@
 package io.holdfast.server.node;
 
+import org.slf4j.LoggerFactory;
+import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.Logger;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -122,7 +126,17 @@ class ForegroundNodeIT {
         Files.writeString(file, "bind: {client: '192.0.2.1:7401'}\n", StandardOpenOption.APPEND);
         PrintStream errors = new PrintStream(err, true, UTF_8);
 
-        assertThat(process.run(file, false, handler -> handler.accept("TERM"))).isZero();
+        Logger log = (Logger) LoggerFactory.getLogger(ForegroundNode.class);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        log.addAppender(lines);
+        try {
+            assertThat(process.run(file, false, handler -> handler.accept("TERM"))).isZero();
+        } finally {
+            log.detachAppender(lines);
+        }
+        assertThat(lines.list).extracting(ILoggingEvent::getFormattedMessage)
+                .anyMatch(line -> line.matches("Waiting up to 120 s for .* has no address 192\\.0\\.2\\.1.*"));
         assertThat(err.toString(UTF_8)).isEmpty();
 
         assertThat(new ForegroundNode(errors, halts::add, Duration.ofMillis(1)).run(file, false, handler -> {}))
