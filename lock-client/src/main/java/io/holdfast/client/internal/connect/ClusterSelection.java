@@ -2,6 +2,7 @@ package io.holdfast.client.internal.connect;
 
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.Member;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,8 @@ import java.util.function.Consumer;
  *
  * <p>Another id at one address can mean a restore, or an address that leads to the wrong node. The client must follow
  * the first and not the second. So it changes only if its cluster no longer answers and the other one has taken its
- * place.
+ * place. An address that the members announce counts only if the client has reached its cluster there: behind a
+ * forwarded port, it can lead to any other cluster.
  */
 final class ClusterSelection {
     /** If the cluster has been absent for this time, any other one at its addresses replaces it. */
@@ -31,6 +33,7 @@ final class ClusterSelection {
     // Guarded by this object's monitor.
     private String name = "";
     private List<String> members = List.of();
+    private final Set<String> reached = new HashSet<>();
     private OptionalLong absentSinceNanos = OptionalLong.empty();
 
     ClusterSelection(List<String> configured) {
@@ -61,10 +64,12 @@ final class ClusterSelection {
     synchronized void use(String next, Consumer<String> connections) {
         connections.accept(next);
         id = next;
+        reached.clear();
     }
 
     /** Records the status of a node of the client's cluster that knows a leader. */
-    synchronized void seen(GetNodeStatusResponse status) {
+    synchronized void seen(String endpoint, GetNodeStatusResponse status) {
+        reached.add(endpoint);
         name = status.getCluster();
         members = endpointsOf(status);
         absentSinceNanos = OptionalLong.empty();
@@ -86,13 +91,19 @@ final class ClusterSelection {
     synchronized Optional<String> successor(Map<String, GetNodeStatusResponse> answers, long nowNanos) {
         boolean hasLeader =
                 answers.values().stream().anyMatch(it -> it.getClusterId().equals(id) && hasLeader(it));
-        if (hasLeader || isMajority(members, answers, id)) {
+        long ownNodes = answers.values().stream()
+                .filter(it -> it.getClusterId().equals(id))
+                .map(GetNodeStatusResponse::getNodeId)
+                .distinct()
+                .count();
+        if (hasLeader || 2 * ownNodes > members.size()) {
             absentSinceNanos = OptionalLong.empty();
             return Optional.empty();
         }
         absentSinceNanos = OptionalLong.of(absentSinceNanos.orElse(nowNanos));
         boolean isLongAbsent = nowNanos - absentSinceNanos.getAsLong() > ABSENT_NANOS;
         return answers.entrySet().stream()
+                .filter(it -> configured.contains(it.getKey()) || reached.contains(it.getKey()))
                 .filter(it -> isOther(it.getValue().getClusterId()) && hasLeader(it.getValue()))
                 .filter(it -> isLongAbsent || hasTakenItsPlace(it.getValue(), answers))
                 .map(Map.Entry::getKey)

@@ -566,7 +566,7 @@ public final class Router implements AutoCloseable {
         }
         if (ClusterSelection.hasLeader(status)) {
             selection.adoptFirst(status.getClusterId(), connections::useCluster);
-            selection.seen(status);
+            selection.seen(from, status);
         }
         membersSeenAt.set(clock.nanoTime());
         // A node that knows no leader may have been removed from the cluster. So its list only adds members.

@@ -44,8 +44,7 @@ class ClusterSelectionTest {
     void another_cluster_is_not_followed_while_the_own_one_answers_even_without_a_leader() {
         assertThat(selection("c").successor(Map.of("a", OWN, "c", NEIGHBOUR), 0))
                 .isEmpty();
-        assertThat(selection.successor(
-                        Map.of("a", withoutLeader(OWN), "b", withoutLeader(OWN), "c", status("single", "c")), 0))
+        assertThat(selection.successor(Map.of("a", electing("n1"), "b", electing("n2"), "c", status("single", "c")), 0))
                 .isEmpty();
     }
 
@@ -59,6 +58,26 @@ class ClusterSelectionTest {
     }
 
     @Test
+    void another_cluster_is_followed_at_an_announced_address_only_if_the_own_one_has_answered_there() {
+        ClusterSelection forwarded = selection("tunnel");
+        Map<String, GetNodeStatusResponse> answers = Map.of("a", RESTORED, "b", RESTORED, "c", RESTORED);
+
+        assertThat(forwarded.successor(answers, 0)).isEmpty();
+        assertThat(forwarded.successor(answers, TimeUnit.MINUTES.toNanos(11))).isEmpty();
+
+        forwarded.seen("b", OWN);
+        assertThat(forwarded.successor(answers, 0)).contains("b");
+    }
+
+    @Test
+    void an_election_behind_forwarded_ports_does_not_count_as_absence() {
+        ClusterSelection forwarded = selection("x", "y", "c");
+
+        assertThat(forwarded.successor(Map.of("x", electing("n1"), "y", electing("n2"), "c", RESTORED), 0))
+                .isEmpty();
+    }
+
+    @Test
     void a_node_without_an_id_belongs_to_no_other_cluster() {
         assertThat(selection.isOther("")).isFalse();
         assertThat(selection.successor(Map.of("a", status("", "a", "b", "c"), "b", status("", "a", "b", "c")), 0))
@@ -68,7 +87,7 @@ class ClusterSelectionTest {
     private static ClusterSelection selection(String... configured) {
         ClusterSelection selection = new ClusterSelection(List.of(configured));
         selection.adoptFirst("own", id -> {});
-        selection.seen(OWN);
+        selection.seen(configured[0], OWN);
         return selection;
     }
 
@@ -81,6 +100,10 @@ class ClusterSelectionTest {
             status.addMembers(Member.newBuilder().setEndpoint(endpoint));
         }
         return status.build();
+    }
+
+    private static GetNodeStatusResponse electing(String node) {
+        return withoutLeader(OWN).toBuilder().setNodeId(node).build();
     }
 
     private static GetNodeStatusResponse withoutLeader(GetNodeStatusResponse status) {
