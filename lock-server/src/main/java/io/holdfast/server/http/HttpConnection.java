@@ -290,6 +290,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         if (lacksCertificate() && site.files().find(path).isEmpty()) {
             return Optional.of(NO_CERTIFICATE);
         }
+        return checkHost(request);
+    }
+
+    private Optional<ProblemDetails> checkHost(FullHttpRequest request) {
         InetAddress local = ((InetSocketAddress) client().channel().localAddress()).getAddress();
         return BrowserGuard.checkHost(request, local);
     }
@@ -351,10 +355,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             return;
         }
         byte[] body = ByteBufUtil.getBytes(request.content());
-        List<String> strict = parameters(uri).getOrDefault(StrictAnswers.PARAMETER, List.of());
         Supplier<RequestForm> parse = () -> {
             RequestForm form = MessageJson.read(route.request(), body);
-            strict.forEach(form::readStrict);
+            form.readQueryOfPost(uri.rawQuery());
             return form;
         };
         if (body.length <= MessageJson.MAX_QUICK_BYTES) {
@@ -498,9 +501,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             if (needsToken) {
                 var unused = site.security().access().identify(headers(request.headers()), tls(client().channel()));
             }
+            boolean withMessages = !lacksCertificate() && checkHost(request).isEmpty();
             site.workers().execute(() -> {
                 HttpResponse response = site.statusPages()
-                        .page(path)
+                        .page(path, withMessages)
                         .<HttpResponse>map(
                                 it -> response(HttpResponseStatus.valueOf(it.status()), it.type(), it.body()))
                         .orElseGet(() -> response(ProblemDetails.refusal(

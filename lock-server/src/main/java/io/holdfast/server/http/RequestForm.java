@@ -50,6 +50,9 @@ final class RequestForm {
     private final Message.Builder message;
     private boolean isStrict;
 
+    /** Whether the request uses nothing but the JSON mapping of protobuf. */
+    private boolean isPlain = true;
+
     /** The client's names by the paths that the API uses, such as {@code mode} by {@code terms.mode}. */
     private final Map<String, String> names = new HashMap<>();
 
@@ -67,7 +70,7 @@ final class RequestForm {
         message = prototype.newBuilderForType();
         JsonNode strict = json.remove(StrictAnswers.PARAMETER);
         if (strict != null) {
-            readStrict(strict.asText());
+            readStrict(strict.isTextual() ? strict.asText() : strict.toString());
         }
         try {
             PARSER.merge(expand(prototype.getDescriptorForType(), json, "", "").toString(), message);
@@ -76,6 +79,7 @@ final class RequestForm {
             throw ApiException.because(ErrorReason.INVALID_FIELD, "the request is not valid: " + e.getMessage());
         }
         if (needsTtl() && !names.containsKey("ttl_ms")) {
+            isPlain = false;
             message.setField(message.getDescriptorForType().findFieldByName("ttl_ms"), DEFAULT_TTL_MILLIS);
         }
     }
@@ -89,8 +93,31 @@ final class RequestForm {
         return isStrict;
     }
 
+    /**
+     * Reads the query of a POST, which can contain only {@code strict}. A parameter such as {@code ttl=1h} would have
+     * no effect, so it is refused. A plain request can have any query, because existing clients may rely on that.
+     */
+    void readQueryOfPost(String query) {
+        List<String> others = new ArrayList<>();
+        for (String parameter : query.split("[&;]", -1)) {
+            String[] parts = parameter.split("=", 2);
+            if (parts[0].equalsIgnoreCase(StrictAnswers.PARAMETER)) {
+                readStrict(parts.length == 2 ? parts[1] : "");
+            } else if (!parameter.isEmpty()) {
+                others.add(cut(parts[0]));
+            }
+        }
+        if (!isPlain && !others.isEmpty()) {
+            throw invalid(
+                    others.getFirst(),
+                    "in the URL",
+                    "a field of the body, because the URL of a POST takes only strict");
+        }
+    }
+
     /** Reads the parameter {@code strict}, which can be in the body and in the URL. */
-    void readStrict(String value) {
+    private void readStrict(String value) {
+        isPlain = false;
         if (!List.of("true", "false", "").contains(value)) {
             throw invalid(StrictAnswers.PARAMETER, cut(value), "true or false");
         }
@@ -142,6 +169,7 @@ final class RequestForm {
         Optional<FieldDescriptor> plain = find(type, key);
         Optional<FieldDescriptor> millis =
                 plain.or(() -> find(type, key + "Ms")).or(() -> find(type, key + "_ms"));
+        isPlain &= plain.isPresent();
         if (plain.isPresent()) {
             set(full, plain.get(), path, name, value);
         } else if (millis.isPresent() && isDuration(millis.get())) {
@@ -216,6 +244,7 @@ final class RequestForm {
         if (!value.isTextual()) {
             throw invalid(name, shown(value), "a text, or an object with " + fields(type));
         }
+        isPlain = false;
         ObjectNode full = JsonNodeFactory.instance.objectNode();
         set(full, type.findFieldByName(isOwner ? "id" : "name"), path + ".", name, value);
         return full;

@@ -7,6 +7,7 @@ import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -54,28 +55,39 @@ public final class StatusPages {
 
     /** {@return the page with this path, if there is one} */
     public Optional<Page> page(String path) {
+        return page(path, true);
+    }
+
+    /**
+     * {@return the page with this path, if there is one}
+     *
+     * @param withMessages false for a stranger, because the messages of problems contain paths and addresses
+     */
+    public Optional<Page> page(String path, boolean withMessages) {
+        Function<Trouble, String> text =
+                withMessages ? Trouble::message : it -> it.kind().name();
         return switch (path) {
             case "/metrics" -> Optional.of(new Page(200, METRICS_TYPE, metrics.scrape()));
             case "/readyz", "/healthz", "/health" -> {
                 Health now = health.get();
-                yield Optional.of(page(now, now.isServing() ? 200 : 503));
+                yield Optional.of(page(now, now.isServing() ? 200 : 503, text));
             }
-            case "/livez" -> Optional.of(page(health.get(), 200));
+            case "/livez" -> Optional.of(page(health.get(), 200, text));
             default -> Optional.empty();
         };
     }
 
-    private static Page page(Health health, int status) {
+    private static Page page(Health health, int status, Function<Trouble, String> text) {
         ObjectNode json = JsonNodeFactory.instance
                 .objectNode()
                 .put("node", health.node())
                 .put("serving", health.isServing())
                 .put("leader", health.leader().orElse(""))
-                .put("trouble", health.troubles().stream().map(Trouble::message).collect(Collectors.joining("; ")));
+                .put("trouble", health.troubles().stream().map(text).collect(Collectors.joining("; ")));
         ArrayNode troubles = json.putArray("troubles");
         health.troubles()
                 .forEach(
-                        it -> troubles.addObject().put("kind", it.kind().name()).put("message", it.message()));
+                        it -> troubles.addObject().put("kind", it.kind().name()).put("message", text.apply(it)));
         return new Page(status, "application/json", json + "\n");
     }
 }

@@ -10,6 +10,7 @@ import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.grpc.TestDoor;
 import io.holdfast.server.health.Health;
+import io.holdfast.server.health.Trouble;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.tls.CertificateAuthority;
@@ -37,6 +38,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @SuppressWarnings("NullAway.Init") // each test calls open
 class HttpCertificatesTest {
     private static final String TOKEN = "operator-0123456789012345";
+    private static final Trouble TROUBLE =
+            new Trouble(Trouble.Kind.DISK_NEARLY_FULL, "the disk of /data is nearly full");
 
     @TempDir
     static Path folder;
@@ -73,7 +76,7 @@ class HttpCertificatesTest {
         door = HttpDoor.start(
                 new HttpDoor.Options(new HostPort("127.0.0.1", 0), 100, 1 << 20, Duration.ofSeconds(10)),
                 grpc.door.localServices(),
-                new StatusPages(new NodeMetrics(), () -> new Health("n1", true, Optional.of("n1"), List.of())),
+                new StatusPages(new NodeMetrics(), () -> new Health("n1", true, Optional.of("n1"), List.of(TROUBLE))),
                 security);
     }
 
@@ -102,7 +105,11 @@ class HttpCertificatesTest {
         for (String path : List.of("/readyz", "/livez", "/healthz", "/health", "/", "/main.js", "/openapi.json")) {
             assertThat(send(anonymous, "GET " + path, "")).as(path).startsWith("HTTP/1.1 200 ");
         }
+        assertThat(send(anonymous, "GET /livez", ""))
+                .contains("DISK_NEARLY_FULL")
+                .doesNotContain("/data");
         SSLContext certified = client(Optional.of("app"));
+        assertThat(send(certified, "GET /livez", "")).contains(TROUBLE.message());
         assertThat(send(certified, "GET /v1/locks", "")).startsWith("HTTP/1.1 200 ");
         assertThat(send(certified, "GET /metrics", "")).startsWith("HTTP/1.1 200 ");
     }

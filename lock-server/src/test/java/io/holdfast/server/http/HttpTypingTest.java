@@ -118,6 +118,7 @@ class HttpTypingTest {
                 "'owner': '' | owner | owner is ",
                 "'owner': 7 | owner | it must be a text, or an object",
                 "'ttl': '1s' | owner | owner is missing; it must be an id or a sessionId",
+                "'owner': 'x', 'strict': 1 | strict | strict is 1; it must be true or false",
                 "'owner': 'x', 'strict': 'yes' | strict | it must be true or false",
             })
     void an_error_names_the_field_as_it_was_written(String fields, String field, String detail) throws IOException {
@@ -159,6 +160,21 @@ class HttpTypingTest {
                         .status())
                 .isEqualTo(200);
         assertThat(post("lock/renew?strict=true", mine).status()).isEqualTo(200);
+    }
+
+    @Test
+    void a_parameter_in_the_url_of_a_post_is_refused_unless_the_request_is_plain() throws IOException {
+        String plain = "{'name': 'query', 'owner': {'id': 'x'}, 'ttlMs': 3600000}";
+
+        assertThat(post("lock/acquire?ttl=1h", "{'name': 'query', 'owner': {'id': 'x'}}")
+                        .at("/detail"))
+                .startsWith("ttl is in the URL; it must be a field of the body");
+        assertThat(post("lock/acquire?stric=true", plain.replace("{'id': 'x'}", "'x'"))
+                        .status())
+                .isEqualTo(400);
+        assertThat(post("lock/acquire?strict=true&mode=shared", plain).status()).isEqualTo(400);
+        assertThat(post("lock/acquire?x=100%", plain).at("/granted/name")).isEqualTo("query");
+        assertRefused(post("lock/acquire?Strict=true", plain), "OWNER_BUSY");
     }
 
     @Test

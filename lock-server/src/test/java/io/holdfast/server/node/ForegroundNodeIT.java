@@ -1,13 +1,12 @@
 package io.holdfast.server.node;
 
-import org.slf4j.LoggerFactory;
-import ch.qos.logback.core.read.ListAppender;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.Logger;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import java.io.ByteArrayOutputStream;
@@ -28,6 +27,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** How a process with a node in it ends. */
 class ForegroundNodeIT {
@@ -131,11 +131,13 @@ class ForegroundNodeIT {
         lines.start();
         log.addAppender(lines);
         try {
-            assertThat(process.run(file, false, handler -> handler.accept("TERM"))).isZero();
+            assertThat(process.run(file, false, handler -> handler.accept("TERM")))
+                    .isZero();
         } finally {
             log.detachAppender(lines);
         }
-        assertThat(lines.list).extracting(ILoggingEvent::getFormattedMessage)
+        assertThat(lines.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
                 .anyMatch(line -> line.matches("Waiting up to 120 s for .* has no address 192\\.0\\.2\\.1.*"));
         assertThat(err.toString(UTF_8)).isEmpty();
 
