@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -138,7 +139,16 @@ final class CertificateFiles {
     private static void replace(Path file, String text) throws IOException {
         Path draft = file.resolveSibling("." + file.getFileName() + ".new");
         Files.copy(file, draft, StandardCopyOption.COPY_ATTRIBUTES, StandardCopyOption.REPLACE_EXISTING);
-        Files.writeString(draft, text, StandardCharsets.ISO_8859_1);
+        boolean wasReadOnly = !Files.isWritable(draft) && draft.toFile().setWritable(true);
+        Files.writeString(
+                draft,
+                text,
+                StandardCharsets.ISO_8859_1,
+                StandardOpenOption.TRUNCATE_EXISTING,
+                StandardOpenOption.SYNC);
+        if (wasReadOnly && !draft.toFile().setWritable(false)) {
+            throw new IOException("cannot make " + draft + " read-only");
+        }
         Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 }

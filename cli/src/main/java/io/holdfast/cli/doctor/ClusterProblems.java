@@ -55,7 +55,9 @@ public final class ClusterProblems {
         int needed = all / 2 + 1;
         int answering = all - silent.size();
         if (status.leader().isPresent()) {
-            return silent.isEmpty() ? "" : lessSafe(silent, answering - needed);
+            return silent.isEmpty()
+                    ? ""
+                    : lessSafe(silent, answering - needed) + mayBeDown(status, silent, answering - needed);
         }
         if (answering >= needed) {
             return status.nodes().stream().anyMatch(node -> !node.waiting().isEmpty())
@@ -65,7 +67,7 @@ public final class ClusterProblems {
         }
         if (silent.stream().anyMatch(ClusterProblems::isRefusingThisClient)) {
             return "It is not known whether the cluster works: " + silent.size() + " of " + all
-                    + " nodes cannot be asked by this client.";
+                    + " nodes cannot be asked by this client." + mayBeDown(status, silent, -1);
         }
         if (areDown(silent)) {
             return down(silent.size(), all) + " " + toStart("Start ", silent, needed - answering)
@@ -86,6 +88,26 @@ public final class ClusterProblems {
         return status.nodes().stream()
                 .filter(node -> !areKnown || node.isReachable() || !node.id().equals(node.endpoint()))
                 .toList();
+    }
+
+    /** {@return a warning if members have no known endpoint, and an endpoint that may be theirs is silent too} */
+    private static String mayBeDown(ClusterStatus status, List<Node> silent, int spare) {
+        List<Node> members = members(status);
+        List<Node> nameless = status.nodes().stream()
+                .filter(node -> !members.contains(node) && !isRefusingThisClient(node))
+                .toList();
+        List<Node> elsewhere = silent.stream()
+                .filter(node -> node.health().troubles().stream()
+                        .anyMatch(it -> it.kind().equals("OTHER_ADDRESS")))
+                .toList();
+        if (nameless.isEmpty() || elsewhere.isEmpty()) {
+            return "";
+        }
+        boolean isAll = nameless.size() >= elsewhere.size();
+        return " There is no answer at " + names(nameless, " and ") + " either, so "
+                + names(elsewhere, isAll ? " and " : " or ")
+                + " may be down: check that, and start what does not run."
+                + (isAll && spare == 0 ? " Until then, the cluster may stop if one more node fails." : "");
     }
 
     private static String lessSafe(List<Node> silent, int spare) {

@@ -79,6 +79,17 @@ class ClusterProblemsTest {
     }
 
     @Test
+    void a_member_behind_a_forwarded_port_that_is_silent_may_be_down() {
+        NodeHealth health = new NodeHealth(false, List.of(REFUSED));
+        Node forwarded = new Node("tunnel:3", "tunnel:3", "UNKNOWN", false, -1, "", 0, "", 0, 0, "", health);
+        Node n3 = down("n3", new NodeTrouble("OTHER_ADDRESS", "no endpoint"));
+
+        assertThat(last(problems("n1", up("n1"), up("n2"), n3, forwarded)))
+                .contains("no answer at tunnel:3 either, so n3 may be down", "may stop if one more node fails");
+        assertThat(last(problems("n1", up("n1"), up("n2"), n3))).doesNotContain("down");
+    }
+
+    @Test
     void with_one_node_down_it_says_how_many_more_may_fail() {
         assertThat(last(problems("n1", up("n1"), up("n2"), down("n3", REFUSED))))
                 .isEqualTo("n3 does not answer. The cluster works, but stops if one more node fails. Start n3.");
