@@ -3,13 +3,16 @@ package io.holdfast.shedlock;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
 import io.holdfast.client.HandOff;
+import io.holdfast.client.History;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.LockEvent;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.Owner;
 import io.holdfast.client.ReleaseResult;
 import io.holdfast.client.Renewal;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -41,6 +44,9 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
     private static final Logger LOG = LoggerFactory.getLogger(HoldfastLockProvider.class);
 
     private static final long RETRY_MILLIS = 100;
+
+    /** The most events that the cluster returns for one lock. */
+    static final int MAX_EVENTS = 1000;
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -160,6 +166,15 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
         }
     }
 
+    /** {@return whether a history has all events after a log index, and none of them revokes the token} */
+    static boolean excludesRevocation(History history, long token, long index) {
+        List<LockEvent> events = history.events();
+        boolean isCut = events.size() >= MAX_EVENTS && events.stream().allMatch(it -> it.logIndex() > index);
+        return history.firstIndex() <= index + 1
+                && !isCut
+                && events.stream().noneMatch(it -> it.kind() == LockEvent.Kind.REVOKING && it.token() == token);
+    }
+
     private static @Nullable Run unfinished(@Nullable Run innermost) {
         Run run = innermost;
         while (run != null && run.isFinished) {
@@ -250,11 +265,9 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
             Grant before = run.lease.grant();
             run.lease.setExtending(true);
             try {
-                Optional<Grant> after = persistently(() -> renew(before.owner(), OptionalLong.of(before.token()), ttl));
-                // A hand-off would cancel a revocation.
-                if (after.isPresent() && after.get().notice().isEmpty() && ttl.compareTo(before.remaining()) < 0) {
-                    after = shorten(after.get(), ttl);
-                }
+                Optional<Grant> after = ttl.compareTo(before.remaining()) < 0
+                        ? shorten(before, ttl)
+                        : persistently(() -> renew(before, ttl));
                 if (after.isPresent()) {
                     run.lease.extended(after.get(), extended.getLockAtMostFor());
                     return Optional.of(new JobLock(extended, run));
@@ -266,8 +279,19 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
             }
         }
 
-        /** Hands the lock to a new owner of this job, because a renewal never shortens a lease. */
+        /**
+         * Hands the lock to a new owner of this job, because a renewal never shortens a lease. A hand-off drops the
+         * notice of a revocation. So a lock with a notice is not handed off, and if a notice has arrived just before
+         * the hand-off, the lock is released.
+         */
         private Optional<Grant> shorten(Grant grant, Duration ttl) {
+            // Read before the renewal: a notice that the renewal does not show has a greater index.
+            Optional<Long> index =
+                    persistently(() -> Optional.of(client.stale().get(name).appliedIndex()));
+            Optional<Grant> renewed = persistently(() -> renew(grant, ttl));
+            if (index.isEmpty() || renewed.isEmpty() || renewed.get().notice().isPresent()) {
+                return renewed;
+            }
             Owner next = Owner.random();
             OptionalLong token = OptionalLong.of(grant.token());
             return persistently(() -> {
@@ -278,8 +302,20 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
                     LOG.warn("The lock of job {} is not shortened: {}", name, e.getMessage());
                 }
                 Optional<Grant> shortened = renew(next, OptionalLong.empty(), ttl);
-                return shortened.isPresent() ? shortened : renew(grant.owner(), token, ttl);
+                if (shortened.isEmpty()) {
+                    return renew(grant, ttl);
+                }
+                if (excludesRevocation(client.inspect().history(name, MAX_EVENTS), grant.token(), index.get())) {
+                    return shortened;
+                }
+                LOG.warn("The lock of job {} is released, because it may have been revoked during the extension", name);
+                client.release(shortened.get());
+                return Optional.empty();
             });
+        }
+
+        private Optional<Grant> renew(Grant grant, Duration ttl) throws InterruptedException {
+            return renew(grant.owner(), OptionalLong.of(grant.token()), ttl);
         }
 
         private Optional<Grant> renew(Owner owner, OptionalLong token, Duration ttl) throws InterruptedException {
@@ -288,7 +324,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
         }
 
         /** Repeats a call while no node answers, because the job continues in any case and needs the lock. */
-        private Optional<Grant> persistently(Call<Optional<Grant>> call) {
+        private <T> Optional<T> persistently(Call<Optional<T>> call) {
             while (run.lease.age().compareTo(lockConfiguration.getLockAtMostFor()) < 0
                     && !run.lease.grant().remaining().isZero()) {
                 try {

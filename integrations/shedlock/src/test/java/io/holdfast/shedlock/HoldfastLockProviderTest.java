@@ -1,5 +1,6 @@
 package io.holdfast.shedlock;
 
+import static io.holdfast.shedlock.HoldfastLockProvider.excludesRevocation;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMillis;
@@ -8,12 +9,15 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.client.History;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.LockEvent;
 import io.holdfast.testing.InMemoryHoldfast;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -255,10 +259,31 @@ class HoldfastLockProviderTest {
         SimpleLock lock = take(provider, ofMinutes(10), ZERO);
         holdfast.newClient().holds().revoke("job", HoldfastLockProvider.currentToken(), ofMinutes(5), "repair", "");
 
-        taken.add(lock.extend(ofMinutes(1), ZERO).orElseThrow());
+        SimpleLock extended = lock.extend(ofMinutes(1), ZERO).orElseThrow();
 
         assertThat(worker.get("job", false).orElseThrow().holders().get(0).notice())
                 .isPresent();
+        extended = extended.extend(ofHours(1), ZERO).orElseThrow();
+        holdfast.advance(ofMinutes(6));
+        assertThat(extended.extend(ofMinutes(1), ZERO)).isEmpty();
+        assertThat(isFree(other)).isTrue();
+    }
+
+    @Test
+    void only_a_complete_history_excludes_a_revocation() throws InterruptedException {
+        take(provider, ofMinutes(10), ZERO);
+        LockEvent event = worker.inspect().history("job", 1).events().get(0);
+        long index = event.logIndex();
+        List<LockEvent> many = Collections.nCopies(HoldfastLockProvider.MAX_EVENTS, event);
+
+        assertThat(excludesRevocation(new History(many, index + 1), event.token(), index))
+                .isTrue();
+        assertThat(excludesRevocation(new History(List.of(), index + 2), event.token(), index))
+                .as("the cluster has forgotten events")
+                .isFalse();
+        assertThat(excludesRevocation(new History(many, 1), event.token(), index - 1))
+                .as("the response omits events")
+                .isFalse();
     }
 
     @Test

@@ -29,6 +29,7 @@ import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.testing.RealHoldfast;
+import io.holdfast.v1.RenewResponse;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +37,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.AfterEach;
@@ -104,7 +106,7 @@ class LostResponseIT {
         SimpleLock running = lock();
         long token = HoldfastLockProvider.currentToken();
         CountDownLatch handedOff = new CountDownLatch(1);
-        connection.beforeResponse = () -> {
+        connection.beforeResponse = response -> {
             if (handedOff.getCount() > 0 && tokenInCluster() != token) {
                 connection.losesResponses = true;
                 handedOff.countDown();
@@ -125,6 +127,37 @@ class LostResponseIT {
                 .isGreaterThan(token);
         shortened.unlock();
         assertThat(holdfast.client().get("job", false)).isEmpty();
+    }
+
+    @Test
+    void a_revocation_that_arrives_during_a_shorter_extension_ends_the_lock() throws Exception {
+        awaitHandOffs();
+        // The provider interrupts the thread of a revoked job, which therefore is not that of the test.
+        SimpleLock running = CompletableFuture.supplyAsync(this::lock, job -> new Thread(job).start())
+                .get();
+        long token = tokenInCluster();
+        connection.beforeResponse = response -> {
+            if (response instanceof RenewResponse) {
+                connection.beforeResponse = later -> {};
+                revoke(token);
+            }
+        };
+
+        Optional<SimpleLock> extended = running.extend(ofMinutes(2), ZERO);
+
+        // On a busy machine the renewal can time out. Its repetition then shows the notice, and the lock keeps it.
+        assertThat(holdfast.client().get("job", false).stream().flatMap(it -> it.holders().stream()))
+                .hasSize(extended.isPresent() ? 1 : 0)
+                .allSatisfy(holder -> assertThat(holder.notice()).isPresent());
+        extended.ifPresent(SimpleLock::unlock);
+    }
+
+    private void revoke(long token) {
+        try {
+            holdfast.client().holds().revoke("job", token, ofMinutes(1), "repair", "");
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
     }
 
     /** A new cluster needs a moment to reach the feature level of hand-offs. */
@@ -186,7 +219,7 @@ class LostResponseIT {
         private final ManagedChannel channel;
         volatile boolean losesResponses;
         volatile long delayMillis;
-        volatile Runnable beforeResponse = () -> {};
+        volatile Consumer<Object> beforeResponse = response -> {};
 
         OneWayConnection(String endpoint) {
             channel = ManagedChannelBuilder.forTarget(endpoint).usePlaintext().build();
@@ -207,7 +240,7 @@ class LostResponseIT {
                                 @Override
                                 public void onMessage(R message) {
                                     LockSupport.parkNanos(ofMillis(delayMillis).toNanos());
-                                    beforeResponse.run();
+                                    beforeResponse.accept(message);
                                     if (!losesResponses) {
                                         super.onMessage(message);
                                     }
