@@ -24,10 +24,8 @@ final class CommandClassRecorder {
      * @param up the arguments of the {@code up} command that has started the cluster
      */
     public static void main(String[] up) throws IOException {
-        String endpoints =
-                Files.readString(folder(Arrays.asList(up)).resolve("endpoints")).strip();
+        List<String> connection = connection(folder(Arrays.asList(up)));
         String name = "holdfast/class-recorder/" + UUID.randomUUID();
-        int failed = 0;
         for (String format : List.of("text", "json")) {
             String owner = UUID.randomUUID().toString();
             for (List<String> command : List.of(
@@ -38,11 +36,30 @@ final class CommandClassRecorder {
                     List.of("release", name, "--owner", owner),
                     List.of("cluster", "status"))) {
                 List<String> words = new ArrayList<>(command);
-                words.addAll(List.of("-o", format, "--endpoints", endpoints));
-                failed += Main.run(words.toArray(String[]::new));
+                words.addAll(List.of("-o", format));
+                words.addAll(connection);
+                // The user waits, and each further command could need its whole timeout.
+                if (Main.run(words.toArray(String[]::new)) != 0) {
+                    System.exit(1);
+                }
             }
         }
-        System.exit(failed == 0 ? 0 : 1);
+        System.exit(0);
+    }
+
+    /** {@return the options that reach the cluster in a folder; after {@code up --secure}, as its administrator} */
+    private static List<String> connection(Path folder) throws IOException {
+        String endpoints =
+                "--endpoints=" + Files.readString(folder.resolve("endpoints")).strip();
+        Path tls = folder.resolve("tls");
+        return Files.notExists(folder.resolve("admin.env"))
+                ? List.of(endpoints)
+                : List.of(
+                        endpoints,
+                        "--tls-ca=" + tls.resolve("ca.pem"),
+                        "--tls-certificate=" + tls.resolve("admin.pem"),
+                        "--tls-key=" + tls.resolve("admin.key"),
+                        "--access-token-file=" + tls.resolve("admin.token"));
     }
 
     private static Path folder(List<String> up) {
