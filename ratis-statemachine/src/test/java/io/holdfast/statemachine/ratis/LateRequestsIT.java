@@ -29,6 +29,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.MetadataProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
@@ -179,6 +180,37 @@ class LateRequestsIT {
         assertThat(reply.getResult()).isEqualTo(AppendResult.SUCCESS);
         assertThat(reply.getMatchIndex()).isZero();
         assertThat(memberIds()).containsExactly(ID, "n1", "n4");
+    }
+
+    @Test
+    void a_heartbeat_without_a_previous_entry_does_not_commit_the_first_entry_of_a_former_leader() throws IOException {
+        append("n1", 1, -1, members(1, 0, "n1", "n2"));
+
+        ask(RaftNettyServerRequestProto.newBuilder()
+                .setAppendEntriesRequest(AppendEntriesRequestProto.newBuilder()
+                        .setServerRequest(head("n2", ID))
+                        .setLeaderTerm(2)
+                        .setLeaderCommit(7)));
+
+        assertThat(append("n2", 2, 7, members(2, 0, "n1", "n2")).getResult()).isEqualTo(AppendResult.SUCCESS);
+    }
+
+    @Test
+    void the_first_entries_of_a_new_leader_do_not_commit_the_next_entry_of_a_former_leader() throws IOException {
+        LogEntryProto shared = members(1, 0, "n1", "n2");
+        append(
+                "n1",
+                1,
+                -1,
+                shared,
+                shared.toBuilder()
+                        .setIndex(1)
+                        .setMetadataEntry(MetadataProto.getDefaultInstance())
+                        .build());
+
+        AppendEntriesReplyProto reply = append("n2", 2, 7, shared);
+
+        assertThat(reply.getFollowerCommit()).isZero();
     }
 
     @Test

@@ -41,6 +41,9 @@ import org.slf4j.LoggerFactory;
  *       same.
  *   <li>Ratis forgets all lists of members from the first entry of a request on, even if the request is a late copy and
  *       the log keeps them. Therefore this class does not pass such entries on.
+ *   <li>If a request names no previous entry, Ratis assumes that entry 0 precedes it, and can commit an entry of a
+ *       former leader ({@code ServerImplUtils.effectiveCommitIndex}). Therefore this class lowers the commit index of
+ *       such a request to its last entry.
  *   <li>Ratis takes the members from every piece of a snapshot, even if it refuses the piece because of its term.
  *       Therefore this class checks the term itself, and removes members that are older than those of this node.
  * </ul>
@@ -83,11 +86,12 @@ final class ReplicationGate {
      */
     AppendEntriesReplyProto append(AppendEntriesRequestProto request) throws IOException {
         if (request.getEntriesCount() == 0) {
-            return ratis.appendEntries(request); // must not wait: without heartbeats there is an election
+            // It must not wait: without heartbeats there is an election.
+            return ratis.appendEntries(withSafeCommitIndex(request));
         }
         enter();
         try {
-            AppendEntriesReplyProto reply = store(request);
+            AppendEntriesReplyProto reply = store(withSafeCommitIndex(request));
             boolean isStored = reply.getResult() == AppendResult.SUCCESS;
             if (isStored && storedIndex() < reply.getMatchIndex()) {
                 throw new BusyException();
@@ -98,6 +102,20 @@ final class ReplicationGate {
         } finally {
             busy.unlock();
         }
+    }
+
+    /** Without a previous entry, only the entries of the request itself are known to be those of the leader. */
+    private static AppendEntriesRequestProto withSafeCommitIndex(AppendEntriesRequestProto request) {
+        if (request.hasPreviousLog()) {
+            return request;
+        }
+        int count = request.getEntriesCount();
+        long last = count == 0
+                ? RaftLog.INVALID_LOG_INDEX
+                : request.getEntries(count - 1).getIndex();
+        return request.toBuilder()
+                .setLeaderCommit(Math.min(request.getLeaderCommit(), last))
+                .build();
     }
 
     private AppendEntriesReplyProto store(AppendEntriesRequestProto request) throws IOException {
