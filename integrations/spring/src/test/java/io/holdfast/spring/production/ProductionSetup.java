@@ -17,8 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Three nodes with TLS, client certificates and permissions, and a shell in which the commands of the manual reach
@@ -38,6 +40,9 @@ final class ProductionSetup implements AutoCloseable {
     static final String STRANGER = "stranger";
 
     static final Duration TIMEOUT = Duration.ofMinutes(4);
+
+    /** Starts the nodes that do not run. */
+    static final String UP = "holdfast up --timeout 3m --data cluster";
 
     // The distances from the first port, as `holdfast up` chooses them. Node i adds i.
     static final int CLIENT = 0;
@@ -60,7 +65,8 @@ final class ProductionSetup implements AutoCloseable {
             "catalog",
             "lock:order:",
             "shop/",
-            "prices/");
+            "prices/",
+            "test");
 
     /** A command that has ended. Its output includes stderr. */
     record Result(int exitCode, String output) {}
@@ -73,6 +79,14 @@ final class ProductionSetup implements AutoCloseable {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
+        }
+
+        /** Waits until the output has a match of a regular expression. Fails if the command ends before. */
+        void awaitOutput(String regex) {
+            Pattern pattern = Pattern.compile(regex);
+            await().atMost(TIMEOUT)
+                    .until(() -> !process.isAlive() || pattern.matcher(output()).find());
+            assertThat(output()).containsPattern(pattern);
         }
 
         @Override
@@ -88,6 +102,8 @@ final class ProductionSetup implements AutoCloseable {
     private final int firstPort = freePorts();
     private final List<Running> plainNodes = new ArrayList<>();
     private boolean hasUpSecure;
+    private @Nullable Process stopper;
+    private String outputOfUp = "";
 
     ProductionSetup(Path checkout, Path folder) {
         this.checkout = checkout;
@@ -96,9 +112,18 @@ final class ProductionSetup implements AutoCloseable {
 
     void start() throws IOException {
         Files.createDirectories(folder.resolve("bin"));
-        program("holdfast", "exec '" + checkout.resolve("holdfast") + "' \"$@\"");
-        program("bin/holdfast", "exec '" + checkout.resolve("holdfast") + "' \"$@\"");
+        // On a busy machine, a command can need more than its default timeout.
+        String holdfast = """
+                case $1 in
+                  run | elect) set -- "$1" --timeout 1m "${@:2}" ;;
+                  acquire | release | get | list | revoke | auth) set -- "$@" --timeout 1m ;;
+                  cluster) [[ $2 = @(add|status) ]] || set -- "$@" --timeout 1m ;;
+                esac
+                """ + "exec '" + checkout.resolve("holdfast") + "' \"$@\"";
+        program("holdfast", holdfast);
+        program("bin/holdfast", holdfast);
         program("bin/curl", """
+                echo $$ > curl.pid
                 [ -z "$HOLDFAST_TLS_KEY" ] || set -- --cert "$HOLDFAST_TLS_CERTIFICATE" --key "$HOLDFAST_TLS_KEY" \\
                   -H "Authorization: Bearer $(cat "$HOLDFAST_ACCESS_TOKEN_FILE")" "$@"
                 PATH=${PATH#*:} exec curl --noproxy '*' --fail-with-body --cacert "$HOLDFAST_TLS_CA" "$@"
@@ -114,7 +139,11 @@ final class ProductionSetup implements AutoCloseable {
 
         hasUpSecure = run(STRANGER, "holdfast up --help").contains("--secure");
         if (hasUpSecure) {
-            run(STRANGER, "holdfast up --secure --timeout 3m --data cluster --port " + firstPort);
+            // Its input also ends if this JVM is killed.
+            stopper = shell(STRANGER, "trap '' INT TERM HUP\nread -r _ || exec holdfast down --data cluster")
+                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+            outputOfUp = run(STRANGER, UP + " --secure --port " + firstPort);
             Files.copy(folder.resolve("cluster/admin.env"), folder.resolve(ADMIN + ".env"));
         } else {
             startWithPlainCommands();
@@ -165,6 +194,10 @@ final class ProductionSetup implements AutoCloseable {
         return hasUpSecure;
     }
 
+    String outputOfUp() {
+        return outputOfUp;
+    }
+
     int port(int distance) {
         return firstPort + distance;
     }
@@ -206,21 +239,25 @@ final class ProductionSetup implements AutoCloseable {
     Running begin(String user, String script) {
         try {
             Path log = Files.createTempFile(folder, "shell", ".log");
-            ProcessBuilder shell = new ProcessBuilder(
-                            "bash", "-ec", "PATH=$PWD/bin:$PATH\n. ./" + user + ".env\n" + script)
-                    .directory(folder.toFile())
-                    .redirectErrorStream(true)
-                    .redirectOutput(log.toFile());
-            shell.environment().keySet().removeIf(name -> name.startsWith("HOLDFAST_"));
-            shell.environment().put("HOLDFAST_BUILD", "never");
-            shell.environment().put("HOLDFAST_JAVA_HOME", System.getProperty("java.home"));
-            Process process = shell.start();
+            Process process = shell(user, script).redirectOutput(log.toFile()).start();
             Reaper.add(process);
             process.getOutputStream().close();
             return new Running(process, log);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot start " + script, e);
         }
+    }
+
+    private ProcessBuilder shell(String user, String script) {
+        ProcessBuilder shell = new ProcessBuilder("bash", "-ec", "PATH=$PWD/bin:$PATH\n. ./" + user + ".env\n" + script)
+                .directory(folder.toFile())
+                .redirectErrorStream(true);
+        shell.environment().keySet().removeIf(name -> name.startsWith("HOLDFAST_"));
+        shell.environment().put("HOLDFAST_BUILD", "never");
+        // The second compiler would need much time, and the nodes do too little to gain from it.
+        shell.environment().put("HOLDFAST_SERVER_OPTS", "-XX:TieredStopAtLevel=1");
+        shell.environment().put("HOLDFAST_JAVA_HOME", System.getProperty("java.home"));
+        return shell;
     }
 
     /** Returns the first of some free ports in a row, below those that the system gives to connections. */
@@ -242,14 +279,11 @@ final class ProductionSetup implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         plainNodes.forEach(Running::close);
-        if (hasUpSecure) {
-            boolean wasInterrupted = Thread.interrupted();
-            run(STRANGER, "holdfast down --data cluster");
-            if (wasInterrupted) {
-                Thread.currentThread().interrupt();
-            }
+        if (stopper != null) {
+            stopper.getOutputStream().close();
+            stopper.onExit().join();
         }
     }
 }

@@ -1,12 +1,15 @@
 package io.holdfast.spring.production;
 
 import static io.holdfast.spring.production.ProductionSetup.ADMIN;
+import static io.holdfast.spring.production.ProductionSetup.CLIENT;
 import static io.holdfast.spring.production.ProductionSetup.HTTP;
+import static io.holdfast.spring.production.ProductionSetup.RAFT;
 import static io.holdfast.spring.production.ProductionSetup.REDIS;
 import static io.holdfast.spring.production.ProductionSetup.SHOP;
 import static io.holdfast.spring.production.ProductionSetup.SPARE;
 import static io.holdfast.spring.production.ProductionSetup.STRANGER;
 import static io.holdfast.spring.production.ProductionSetup.TIMEOUT;
+import static io.holdfast.spring.production.ProductionSetup.UP;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -21,6 +24,8 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -30,22 +35,30 @@ import java.util.stream.Collectors;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the recipes of the manual on the setup that it recommends: TLS, client certificates, and a principal that is
- * limited to prefixes. The recipes come from the pages, with other addresses, paths and times.
+ * limited to prefixes. The recipes come from the pages, with other addresses, paths and times; {@link RecipesTest}
+ * checks that none is missing.
  *
  * <p>{@code -Dholdfast.checkout=DIR} tests the launcher, pages, monitoring files and libraries of another built
  * checkout.
  */
-@Timeout(300)
+@Timeout(600)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ProductionSetupIT {
     private static final Path CHECKOUT = Path.of(System.getProperty("holdfast.checkout", "../.."))
             .toAbsolutePath()
             .normalize();
+
+    /** For tests that change certificates or nodes, and therefore run after the others. */
+    private static final int LATE = Order.DEFAULT + 1;
 
     @TempDir
     static Path folder;
@@ -63,7 +76,7 @@ class ProductionSetupIT {
     }
 
     @AfterAll
-    static void stop() {
+    static void stop() throws IOException {
         setup.close();
     }
 
@@ -71,9 +84,23 @@ class ProductionSetupIT {
         return SearchedText.read(CHECKOUT.resolve(file));
     }
 
+    private static List<String> blocks(Recipes recipes) throws IOException {
+        return recipes.blocks(CHECKOUT);
+    }
+
+    /** Returns the recipes of some sections as one script. */
+    private static String script(Recipes recipes) throws IOException {
+        return local(String.join("", blocks(recipes)));
+    }
+
+    /** Returns the commands of recipes that also show the output. */
+    private static List<String> prompted(Recipes recipes) throws IOException {
+        return new SearchedText(script(recipes)).prompted();
+    }
+
     /** Turns lines of a crontab into commands, and moves the files of a recipe into the folder of the test. */
     private static String local(String recipe) {
-        return recipe.replaceAll("(?m)^HOLDFAST_ENDPOINTS=.*\n", "")
+        return recipe.replaceAll("(?m)^(export )?HOLDFAST_(ENDPOINTS|TLS_CA)=.*\n", "")
                 .replaceAll("(?m)^([\\d*]+ +){5}", "")
                 .replace("\\%", "%")
                 .replace("/usr/local/bin/", "./")
@@ -84,39 +111,135 @@ class ProductionSetupIT {
         return "https://" + setup.address(HTTP + node);
     }
 
+    /** Sends JSON to the first node, which is much quicker than a command. */
+    private static String post(String user, String path, String json) {
+        return setup.run(
+                user, "curl -sS " + site(1) + "/v1/" + path + " -H 'Content-Type: application/json' -d '" + json + "'");
+    }
+
+    /** Takes a lock for an hour as the limited principal, and returns its token. */
+    private static String acquire(String name) {
+        String answer = post(SHOP, "lock/acquire", "{\"name\": \"" + name + "\", \"owner\": \"w\", \"ttl\": \"1h\"}");
+        return new SearchedText(answer).all("\"granted\".*?\"token\":\"(\\d+)").getFirst();
+    }
+
+    private static void awaitReady(int node) {
+        setup.run(STRANGER, "curl -sS --retry 180 --retry-delay 1 --retry-all-errors " + site(node) + "/readyz");
+    }
+
     @Test
     void the_principal_is_limited_to_its_prefixes() {
         Result refused = setup.attempt(SHOP, "holdfast acquire payroll/1");
 
-        assertThat(refused.exitCode()).isNotZero();
+        assertThat(refused.exitCode()).isEqualTo(5);
         assertThat(refused.output()).contains("'shop' does not have the permission");
+    }
+
+    @Test
+    void up_prints_the_variables_and_keeps_the_secrets_private() throws IOException {
+        assertThat(setup.outputOfUp())
+                .contains(Files.readString(folder.resolve("cluster/app.env")), "console    " + site(1))
+                .contains("export HOLDFAST_ENDPOINTS=" + setup.address(CLIENT + 1), "/tls/app.key\n");
+        for (String secret : List.of("ca.key", "n1.key", "app.key", "app.token", "admin.key", "admin.token")) {
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve("tls/" + secret))))
+                    .isEqualTo("rw-------");
+        }
+    }
+
+    /** The first {@code up} of an installation waits for this program. */
+    @Test
+    void the_launcher_can_record_the_classes_of_commands() {
+        setup.run(
+                STRANGER,
+                "\"$HOLDFAST_JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -cp '" + CHECKOUT
+                        + "/cli/target/holdfast/lib/*' io.holdfast.cli.CommandClassRecorder up --data cluster");
+    }
+
+    @Test
+    void a_second_up_keeps_the_credentials() throws IOException {
+        String token = Files.readString(folder.resolve("tls/app.token"));
+        String recipe = script(Recipes.UP_SECURE)
+                .replace("holdfast up --secure", UP + " --secure -o json")
+                .replace("~/.holdfast/local", "cluster");
+
+        assertThat(setup.run(STRANGER, recipe))
+                .contains("\"principals\":[{\"name\":\"admin\"", "\"HOLDFAST_TLS_CA\":", "app/my-lock\n  token");
+        assertThat(folder.resolve("tls/app.token")).hasContent(token);
+    }
+
+    @Test
+    void up_does_not_pretend_to_secure_a_cluster_without_tls() throws IOException {
+        Path plain = Files.createDirectory(folder.resolve("plain"));
+        Files.writeString(plain.resolve("holdfast-cluster"), "nodes=1\nport=" + setup.port(CLIENT) + "\n");
+
+        assertThat(setup.attempt(STRANGER, "holdfast up --secure --data plain").output())
+                .contains("has no TLS and no permissions");
     }
 
     @Test
     void the_tour_of_the_readme_works() throws IOException {
         SearchedText readme = page("README.md");
-        setup.run(SHOP, readme.all("(?m)^(\\./holdfast acquire .*)$").getFirst());
+        setup.run(SHOP, script(Recipes.FIRST_LOCK).replaceAll("(?m)^\\./holdfast up .*", ""));
 
-        List<Result> tour =
-                readme.prompted().stream().map(it -> setup.attempt(SHOP, it)).toList();
+        List<Result> tour = prompted(Recipes.TOUR).stream()
+                .map(it -> setup.attempt(SHOP, it))
+                .toList();
 
         assertThat(tour).extracting(Result::exitCode).as(tour.toString()).containsExactly(0, 1, 0);
         assertThat(tour.get(1).output()).contains("orders/42 is locked by");
-        setup.run(SHOP, readme.inline("./holdfast run").getFirst().replace("sleep 20", "sleep 0"));
-        setup.run(SHOP, "holdfast acquire orders/listed --ttl 1h");
+        acquire("orders/listed");
         assertThat(setup.run(ADMIN, readme.inline("./holdfast list").getFirst()))
                 .contains("orders/listed");
+    }
+
+    @Test
+    void the_first_steps_work() throws IOException {
+        List<String> commands = new ArrayList<>(prompted(Recipes.AROUND_A_COMMAND));
+        commands.addAll(prompted(Recipes.JSON));
+        String script = String.join("\n", commands).replace("sleep 60", "true").replace("orders/42", "orders/first");
+
+        assertThat(setup.run(SHOP, script)).contains("working with token ", "{\"name\":\"orders/first\",\"token\"");
+    }
+
+    @Test
+    void the_checks_after_the_first_start_say_what_a_limited_principal_cannot_see() throws IOException {
         // A busy machine can give doctor a reason for a warning.
-        assertThat(setup.attempt(ADMIN, readme.inline("./holdfast doctor").getFirst())
-                        .output())
-                .contains("all 3 nodes answer");
+        String recipe = script(Recipes.FIRST_START).replace("holdfast doctor", "holdfast doctor || true");
+
+        await().atMost(TIMEOUT)
+                .pollInSameThread()
+                .untilAsserted(() -> assertThat(setup.run(SHOP, recipe))
+                        .contains("all 3 nodes answer", "not checked: locks", "test\n  token"));
+    }
+
+    @Test
+    void an_administrator_sets_a_limit_and_revokes_a_lock() throws IOException {
+        String revoke = script(Recipes.STUCK_LOCK)
+                .replace("NAME", "orders/stuck")
+                .replace("TOKEN", acquire("orders/stuck"))
+                .replace("--yes", "--yes --grace 1h");
+
+        assertThat(setup.run(ADMIN, script(Recipes.LIMITS) + revoke)).containsPattern("locks-per-namespace +50,?000");
+        assertThat(setup.run(SHOP, "curl -sS " + site(2) + "/v1/lock?name=orders/stuck"))
+                .contains("host is being replaced");
+    }
+
+    @Test
+    void an_administrator_creates_principals_and_changes_their_permissions() throws IOException {
+        String output = setup.run(
+                ADMIN,
+                script(Recipes.PRINCIPALS).replace("create shop", "create store")
+                        + "holdfast auth allow store acquire=app/ --allow read=a/,b/");
+
+        assertThat(output)
+                .contains("has these permissions: acquire=orders/ read=stock/")
+                .contains("'a/,b/' is one prefix", "has these permissions: acquire=app/ read=a/,b/");
     }
 
     @Test
     void the_recipes_for_scripts_work() throws IOException {
-        SearchedText page = page("docs/scripts.md").section("Recipes");
-        List<String> recipes = new ArrayList<>(page.blocks(""));
-        recipes.addAll(page.inline("holdfast "));
+        List<String> recipes = new ArrayList<>(blocks(Recipes.SCRIPTS));
+        recipes.addAll(page("docs/scripts.md").section("Recipes").inline("holdfast "));
 
         String output = recipes.stream().map(it -> setup.run(SHOP, local(it))).collect(Collectors.joining());
 
@@ -140,12 +263,11 @@ class ProductionSetupIT {
 
     @Test
     void the_recipes_for_http_work() throws IOException {
-        // The last recipe inspects the whole cluster and makes a backup.
-        String recipes = page("docs/http.md").blocks("sh").stream()
-                .map(it -> it.contains("/backup") ? ". ./admin.env\n" + it : it)
-                .collect(Collectors.joining())
+        String recipes = (script(Recipes.HTTP_CLIENT) + ". ./admin.env\n" + script(Recipes.HTTP_CLUSTER))
                 .replace("http://127.0.0.1:7431", site(1))
-                .replace("--max-time 2", "--max-time 4")
+                .replace("--max-time 2", "--max-time 60")
+                .replace("fromIndex=1\"", "fromIndex=1\" | { grep -m 1 'event: lock'; kill $(cat curl.pid); }")
+                .replaceAll("\"ttl\": \"\\d+s\"", "\"ttl\": \"10m\"")
                 .replace("orders/42", "orders/http");
 
         assertThat(setup.run(SHOP, recipes))
@@ -157,20 +279,20 @@ class ProductionSetupIT {
 
     @Test
     void the_recipes_for_redis_work() throws IOException {
-        String recipes = String.join("\n", page("docs/redis.md").prompted())
+        String recipes = (String.join("\n", prompted(Recipes.REDIS_CLIENT)) + "\nredis-cli -p 7421 "
+                        + script(Recipes.REDIS_SCRIPT).replace("OWNER", "worker-1"))
                 .replace("-p 7421", "-p " + setup.port(REDIS + 1))
                 .replace("-p 7422", "-p " + setup.port(REDIS + 2))
                 .replace("orders/42", "orders/redis")
                 .replace("PX 10000", "PX 600000");
 
-        assertThat(setup.run(SHOP, recipes)).matches("(?s)OK\n\\(integer\\) (\\d+)\nlock:order:89041.*\\1.*\nOK\n");
+        assertThat(setup.run(SHOP, recipes))
+                .matches("(?s)OK\n\\(integer\\) (\\d+)\nlock:order:89041.*\\1.*\nOK\n\\(integer\\) \\d+\n");
     }
 
     @Test
     void the_recipes_for_backups_work() throws IOException {
-        for (String recipe : page("docs/maintenance.md").section("Backup").blocks("")) {
-            setup.run(ADMIN, local(recipe));
-        }
+        setup.run(ADMIN, script(Recipes.BACKUP));
 
         assertThat(setup.run(ADMIN, "ls backups")).contains("locks.zip").containsPattern("locks-\\d{4}-.*\\.zip");
     }
@@ -179,7 +301,7 @@ class ProductionSetupIT {
     void probes_need_no_client_certificate() {
         for (int node = 1; node <= 3; node++) {
             setup.run(STRANGER, "curl -sS " + site(node) + "/livez");
-            setup.run(STRANGER, "curl -sS --retry 30 --retry-delay 1 " + site(node) + "/readyz");
+            awaitReady(node);
         }
 
         assertThat(setup.attempt(STRANGER, "curl -sS " + site(1) + "/v1/locks").output())
@@ -195,29 +317,45 @@ class ProductionSetupIT {
 
     @Test
     void doctor_asks_for_the_missing_client_certificate() {
-        Result doctor = setup.attempt(STRANGER, "holdfast doctor");
-
-        assertThat(doctor.exitCode()).isNotZero();
-        assertThat(doctor.output())
-                .contains("CERTIFICATE_REQUIRED", "--tls-certificate", "--tls-key")
+        assertThat(refusedDoctor(""))
+                .contains("requires a client certificate", "--tls-certificate", "--tls-key")
                 .doesNotContainIgnoringCase("restart");
     }
 
     @Test
+    void doctor_asks_for_the_missing_authority() {
+        assertThat(refusedDoctor("unset HOLDFAST_TLS_CA\n")).contains("its port uses TLS", "add --tls-ca");
+        assertThat(setup.attempt(STRANGER, "holdfast get a --tls-ca ''").output())
+                .contains("--tls-ca is empty");
+    }
+
+    /** Returns what doctor tells a stranger. Repeats it if a busy machine lets a node answer too late. */
+    private static String refusedDoctor(String before) {
+        Result doctor = await().atMost(TIMEOUT)
+                .pollInSameThread()
+                .until(
+                        () -> setup.attempt(STRANGER, before + "holdfast doctor"),
+                        it -> !it.output().matches("(?s).*no answer within.*"));
+        assertThat(doctor.exitCode()).isNotZero();
+        return doctor.output();
+    }
+
+    @Test
     void the_spring_example_runs_its_job_leads_and_is_healthy() throws IOException {
-        String java = compiled(
-                "ShopReport",
-                "ShopApplication",
-                page("docs/spring.md").blocks("java").getFirst(),
-                "ShopReport",
-                """
+        String java =
+                compiled("ShopReport", "ShopApplication", page("docs/spring.md").javaBlock(), "ShopReport", """
                 import org.springframework.boot.SpringApplication;
                 import org.springframework.boot.health.contributor.HealthIndicator;
 
                 public class ShopReport {
                     public static void main(String[] args) {
+                        Thread.currentThread().setUncaughtExceptionHandler((thread, e) -> {
+                            e.printStackTrace();
+                            System.exit(1);
+                        });
                         var shop = SpringApplication.run(ShopApplication.class, args);
-                        System.out.println("health " + shop.getBean(HealthIndicator.class).health());
+                        var indicator = shop.getBean("holdfastHealthIndicator", HealthIndicator.class);
+                        System.out.println("health " + indicator.health());
                     }
                 }
                 """);
@@ -225,17 +363,13 @@ class ProductionSetupIT {
         String older =
                 setup.hasUpSecure() ? "" : "export HOLDFAST_TLS_ENABLED=true HOLDFAST_ACCESS_TOKEN=$(cat shop-token)\n";
 
-        try (Running shop = setup.begin(SHOP, older + "exec " + java + " --holdfast.leader.role=shop/leader")) {
-            await().atMost(TIMEOUT)
-                    .failFast(() -> assertThat(shop.process().isAlive())
-                            .as(shop.output())
-                            .isTrue())
-                    .untilAsserted(() -> assertThat(shop.output())
-                            .contains(
-                                    "report under token",
-                                    "stock counted under token",
-                                    "leader of shop/leader under token")
-                            .containsPattern("(?m)^health .*\n"));
+        String options = " --holdfast.leader.role=shop/leader --holdfast.timeout=1m";
+
+        try (Running shop = setup.begin(SHOP, older + "exec " + java + options)) {
+            shop.awaitOutput("report under token");
+            shop.awaitOutput("stock counted under token");
+            shop.awaitOutput("leader of shop/leader under token");
+            shop.awaitOutput("(?m)^health .*\n");
 
             assertThat(shop.output().lines().filter(it -> it.startsWith("health ")))
                     .containsExactly("health UP {}");
@@ -245,8 +379,7 @@ class ProductionSetupIT {
     @Test
     void the_shedlock_example_runs_its_job_once() throws IOException {
         String example = page("docs/shedlock.md")
-                .blocks("java")
-                .getFirst()
+                .javaBlock()
                 .replace("ofSeconds(30)", "ofMinutes(10)")
                 .replace("HoldfastClient.connect(args[0])", """
                         HoldfastClient.builder()
@@ -254,6 +387,7 @@ class ProductionSetupIT {
                                 .tls(io.holdfast.client.ClientTls.trusting(file("tls/ca.pem"))
                                         .withCertificate(file("tls/host-1.pem"), file("tls/host-1.key")))
                                 .accessTokenFile(file("shop-token"))
+                                .timeout(Duration.ofMinutes(1))
                                 .build()
                         """.replace("file(", "java.nio.file.Path.of("));
         String java = compiled("PriceImport", "PriceImport", example) + " $HOLDFAST_ENDPOINTS";
@@ -351,5 +485,146 @@ class ProductionSetupIT {
                 .openStream()) {
             return new SearchedText(new String(answer.readAllBytes(), UTF_8));
         }
+    }
+
+    @Test
+    @Order(LATE)
+    void certificates_are_made_and_the_nodes_use_renewed_ones_without_a_restart() throws IOException {
+        List<String> recipes = blocks(Recipes.CERTIFICATES);
+        Files.createDirectory(folder.resolve("own"));
+        // The first recipe uses the authority of the cluster. The others make a second one, and a client of it.
+        setup.run(STRANGER, recipes.getFirst() + "cd own\n" + String.join("", recipes.subList(1, recipes.size())));
+        Files.copy(folder.resolve("own/shop.pem"), folder.resolve("tls/foreign.pem"));
+        String key = Files.readString(folder.resolve("tls/n1.key"));
+        String before = Files.readString(folder.resolve("tls/n1.pem"));
+
+        String renewed = setup.run(STRANGER, script(Recipes.RENEWAL));
+
+        assertThat(renewed).contains("renewed tls/n1.pem", "renewed tls/app.pem", "not renewed: tls/foreign.pem");
+        assertThat(folder.resolve("tls/n1.key")).hasContent(key);
+        assertThat(folder.resolve("tls/n1.pem")).content().isNotEqualTo(before);
+        for (int node = 1; node <= 3; node++) {
+            String expected = setup.run(STRANGER, "openssl x509 -in tls/n" + node + ".pem");
+            for (int port : List.of(CLIENT, REDIS, HTTP)) {
+                String served = "openssl s_client -alpn h2,http/1.1 -cert tls/n1.pem -key tls/n1.key -connect "
+                        + setup.address(port + node);
+                await().atMost(TIMEOUT)
+                        .pollDelay(Duration.ZERO)
+                        .untilAsserted(
+                                () -> assertThat(setup.attempt(STRANGER, served).output())
+                                        .contains(expected));
+            }
+        }
+    }
+
+    @Test
+    @Order(LATE + 1)
+    void a_certificate_alone_names_a_principal_and_its_key_can_be_in_sec_1() {
+        String output = setup.run("cluster/app", """
+                openssl ec -in tls/app.key -out sec1.key
+                grep 'BEGIN EC PRIVATE KEY' sec1.key
+                unset HOLDFAST_ACCESS_TOKEN_FILE
+                holdfast acquire app/sec1 --tls-key sec1.key
+                """);
+
+        assertThat(output).contains("app/sec1\n  token");
+        assertThat(setup.attempt(SHOP, "unset HOLDFAST_ACCESS_TOKEN_FILE\nholdfast get orders/1")
+                        .exitCode())
+                .as("a certificate of no principal")
+                .isEqualTo(5);
+    }
+
+    @Test
+    @Order(LATE + 2)
+    void a_member_is_added_leads_and_is_removed() throws Exception {
+        setup.run(STRANGER, "holdfast certs n4,127.0.0.1");
+        String members = new SearchedText(Files.readString(folder.resolve("cluster/n1/config.yaml")))
+                .all("(?ms)(^members:.*?)^bind:")
+                .getFirst();
+        Files.writeString(
+                folder.resolve("n4.yaml"),
+                "cluster: local\nnode: n4\ndata: n4\n" + members
+                        + "  - { id: n4, client: '" + setup.address(CLIENT + 4) + "', raft: '"
+                        + setup.address(RAFT + 4) + "' }\n"
+                        + "tls: { certificate: tls/n4.pem, key: tls/n4.key, ca: tls/ca.pem, client-ca: tls/ca.pem,"
+                        + " raft: required }\n");
+        String add = script(Recipes.NEW_MEMBER)
+                .replace("lock-4:7401", setup.address(CLIENT + 4))
+                .replace("lock-4:7411", setup.address(RAFT + 4));
+
+        try (Running node = setup.begin(STRANGER, "exec holdfast server --config n4.yaml")) {
+            node.awaitOutput("holdfast cluster add n4");
+            setup.run(ADMIN, add);
+            // A transfer fails if the node is too slow to win its election.
+            await().atMost(TIMEOUT)
+                    .pollInSameThread()
+                    .untilAsserted(() -> setup.run(ADMIN, "holdfast cluster transfer-leader n4"));
+            setup.run(SHOP, "holdfast acquire orders/n4 --endpoints " + setup.address(CLIENT + 4));
+            setup.run(ADMIN, "holdfast cluster remove n4");
+
+            assertThat(node.process().waitFor()).as(node.output()).isEqualTo(70);
+        }
+    }
+
+    @Test
+    @Order(LATE + 3)
+    void a_stopped_node_gives_a_backup_and_rejoins_and_the_cluster_is_restored() throws IOException {
+        String token = acquire("orders/kept");
+        String get = "curl -sS '" + site(3) + "/v1/lock?name=orders/kept";
+        await().atMost(TIMEOUT)
+                .untilAsserted(
+                        () -> assertThat(setup.run(SHOP, get + "&stale=true'")).contains(token));
+        long pid = Long.parseLong(
+                Files.readString(folder.resolve("cluster/n3/node.pid")).strip());
+        setup.run(STRANGER, "kill " + pid);
+        // A process whose parent has ended can stay in the list of processes, but it loses its command.
+        await().atMost(TIMEOUT)
+                .until(() ->
+                        ProcessHandle.of(pid).flatMap(it -> it.info().command()).isEmpty());
+
+        String grantIndex = Long.toString(Long.parseLong(token) / 65_536);
+        // The recipe shows two commands for the same file.
+        String backups = onNode(3, script(Recipes.STOPPED_NODE)).replaceFirst("last-state", "whole-log");
+        assertThat(setup.run(STRANGER, backups.replace("81233", grantIndex)))
+                .containsPattern("index +" + grantIndex + ",");
+        try (Running node = setup.begin(STRANGER, "exec " + onNode(3, script(Recipes.REJOIN)))) {
+            await().atMost(TIMEOUT)
+                    .failFast(() -> assertThat(node.process().isAlive())
+                            .as(node.output())
+                            .isTrue())
+                    .pollInterval(Duration.ofMillis(500))
+                    .untilAsserted(() ->
+                            assertThat(setup.run(SHOP, get + "&stale=true'")).contains(token));
+        }
+
+        restoreAllNodes();
+
+        assertThat(setup.run(SHOP, get + "'")).contains(token);
+        assertThat(acquire("orders/restored")).hasSize(19);
+        String payroll = "curl -sS " + site(1) + "/v1/lock?name=payroll/1";
+        assertThat(setup.attempt(SHOP, payroll).output()).contains("'shop' does not have the permission");
+        setup.run(SHOP, "HOLDFAST_ACCESS_TOKEN_FILE=access-tokens " + payroll);
+    }
+
+    /** Restores {@code last-state.zip} into empty folders. The new nodes also get a file with access tokens. */
+    private static void restoreAllNodes() throws IOException {
+        setup.run(STRANGER, "holdfast down --data cluster\nrm -r cluster/n?/data\n" + script(Recipes.TOKEN_FILE));
+        String restore = script(Recipes.RESTORE)
+                .replace("FILE", "last-state.zip")
+                .replace("NUMBER", setup.run(STRANGER, "date +%s").strip());
+        for (int node = 1; node <= 3; node++) {
+            Files.writeString(
+                    folder.resolve("cluster/n" + node + "/config.yaml"),
+                    "access: { tokens: ../../access-tokens }\n",
+                    StandardOpenOption.APPEND);
+            setup.run(STRANGER, onNode(node, restore));
+        }
+        setup.run(STRANGER, UP);
+        awaitReady(1);
+        awaitReady(3);
+    }
+
+    private static String onNode(int node, String recipe) {
+        return recipe.replace("/etc/holdfast/node.yaml", "cluster/n" + node + "/config.yaml");
     }
 }

@@ -14,22 +14,25 @@ record SearchedText(String text) {
         return new SearchedText(Files.readString(file));
     }
 
-    /** Returns the text between a heading of the second level and the next heading. */
-    SearchedText section(String title) {
-        return new SearchedText(
-                all("(?ms)^## " + Pattern.quote(title) + "\n(.*?)(?=^##|\\z)").getFirst());
+    /** Returns the text between a heading below the title and the next such heading. */
+    SearchedText section(String heading) {
+        return new SearchedText(all("(?ms)^##+ " + Pattern.quote(heading) + "\n(.*?)(?=^##|\\z)")
+                .getFirst());
     }
 
-    /** Returns the fenced blocks of a language; the empty name selects those without one. */
-    List<String> blocks(String language) {
-        List<String> blocks = Pattern.compile("(?ms)^```(\\w*)\n(.*?)^```$")
+    /** Returns the first fenced block with Java code. */
+    String javaBlock() {
+        return all("(?ms)^```java\n(.*?)^```$").getFirst();
+    }
+
+    /** Returns the fenced blocks in a shell language or in none, without the indentation that they have in a list. */
+    List<String> shellBlocks() {
+        return Pattern.compile("(?ms)^( *)```(\\w*)\n(.*?)^ *```$")
                 .matcher(text)
                 .results()
-                .filter(it -> it.group(1).equals(language))
-                .map(it -> it.group(2))
+                .filter(it -> it.group(2).matches("|sh|bash|shell|console"))
+                .map(it -> it.group(3).replaceAll("(?m)^" + it.group(1), ""))
                 .toList();
-        assertThat(blocks).as("blocks of the language '%s'", language).isNotEmpty();
-        return blocks;
     }
 
     /** Returns the commands that follow a prompt. */
