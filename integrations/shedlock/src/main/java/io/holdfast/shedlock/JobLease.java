@@ -68,6 +68,7 @@ final class JobLease {
     private volatile Period period;
 
     // Guarded by this object's monitor.
+    private boolean hasThread;
     private boolean isExtending;
     private boolean isInterrupted;
     private boolean isStopped;
@@ -81,10 +82,15 @@ final class JobLease {
     /** Starts to keep the lease of the job that the current thread runs. */
     static JobLease start(HoldfastClient client, Grant grant, Duration lockAtMostFor) {
         JobLease lease = new JobLease(client, grant, lockAtMostFor);
-        Thread thread = new Thread(lease::run, "holdfast-job " + grant.name());
+        lease.startThread();
+        return lease;
+    }
+
+    private synchronized void startThread() {
+        hasThread = true;
+        Thread thread = new Thread(this::run, "holdfast-job " + name);
         thread.setDaemon(true);
         thread.start();
-        return lease;
     }
 
     /** {@return the nearest TTL that the cluster accepts} */
@@ -111,6 +117,9 @@ final class JobLease {
 
     synchronized void extended(Grant grant, Duration lockAtMostFor) {
         period = Period.from(grant, lockAtMostFor);
+        if (!hasThread) {
+            startThread(); // the job has moved to another thread, and its lease may need renewals now
+        }
         notifyAll();
     }
 
@@ -145,7 +154,8 @@ final class JobLease {
             if (left <= 0) {
                 boolean isValid = !grant().remaining().isZero();
                 // Another thread may have taken over the work, so a lease is renewed also after the first has ended.
-                return period.isCovered() ? isExtending || (isValid && job.isAlive()) : isValid || !isInterrupted;
+                hasThread = period.isCovered() ? isExtending || (isValid && job.isAlive()) : isValid || !isInterrupted;
+                return hasThread;
             }
             TimeUnit.NANOSECONDS.timedWait(this, left);
         }

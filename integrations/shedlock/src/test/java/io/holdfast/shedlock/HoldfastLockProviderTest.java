@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -176,6 +177,27 @@ class HoldfastLockProviderTest {
     void a_job_keeps_its_lock_for_a_lockAtMostFor_above_the_longest_lease() throws InterruptedException {
         take(provider, ofHours(40), ZERO);
 
+        assertLockedFor40Hours();
+    }
+
+    @Test
+    void a_long_extension_is_renewed_after_the_thread_that_took_the_lock_has_ended() throws InterruptedException {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        Thread first = new Thread(() -> take(provider, ofMillis(300), ZERO));
+        first.start();
+        first.join();
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            if (!before.contains(thread) && thread.getName().equals("holdfast-job job")) {
+                thread.join(5000); // it can also belong to a test of another class
+            }
+        }
+
+        taken.add(taken.get(0).extend(ofHours(40), ZERO).orElseThrow());
+
+        assertLockedFor40Hours();
+    }
+
+    private void assertLockedFor40Hours() throws InterruptedException {
         holdfast.advance(ofHours(20));
         while (worker.get("job", false)
                         .orElseThrow()
