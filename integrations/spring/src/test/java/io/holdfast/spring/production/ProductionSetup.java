@@ -126,7 +126,7 @@ final class ProductionSetup implements AutoCloseable {
                 echo $$ > curl.pid
                 [ -z "$HOLDFAST_TLS_KEY" ] || set -- --cert "$HOLDFAST_TLS_CERTIFICATE" --key "$HOLDFAST_TLS_KEY" \\
                   -H "Authorization: Bearer $(cat "$HOLDFAST_ACCESS_TOKEN_FILE")" "$@"
-                PATH=${PATH#*:} exec curl --noproxy '*' --fail-with-body --cacert "$HOLDFAST_TLS_CA" "$@"
+                PATH=${PATH#*:} exec curl --noproxy '*' --fail-with-body --retry 6 --cacert "$HOLDFAST_TLS_CA" "$@"
                 """);
         program("bin/redis-cli", """
                 export REDISCLI_AUTH=$(cat "$HOLDFAST_ACCESS_TOKEN_FILE")

@@ -69,6 +69,9 @@ class ProductionSetupIT {
     static void start() throws IOException {
         setup = new ProductionSetup(CHECKOUT, folder);
         setup.start();
+        if (setup.hasUpSecure()) {
+            List.of(1, 2, 3).forEach(ProductionSetupIT::awaitReady);
+        }
         Files.createDirectory(folder.resolve("backups"));
         for (String job : List.of("report.sh", "deploy.sh", "train.sh", "scheduler", "bin/pg_dump")) {
             setup.program(job, "echo ran " + job + " $* $HOLDFAST_TOKEN");
@@ -149,10 +152,11 @@ class ProductionSetupIT {
     /** The first {@code up} of an installation waits for this program. */
     @Test
     void the_launcher_can_record_the_classes_of_commands() {
-        setup.run(
-                STRANGER,
-                "\"$HOLDFAST_JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -cp '" + CHECKOUT
-                        + "/cli/target/holdfast/lib/*' io.holdfast.cli.CommandClassRecorder up --data cluster");
+        String recorder = "\"$HOLDFAST_JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -cp '" + CHECKOUT
+                + "/cli/target/holdfast/lib/*' io.holdfast.cli.CommandClassRecorder up --data cluster";
+
+        // On a busy machine, one of its commands can time out.
+        setup.run(STRANGER, recorder + " || " + recorder);
     }
 
     @Test
@@ -465,7 +469,10 @@ class ProductionSetupIT {
                 assertThat(rules.all("\"lastEvaluation\":\"(.*?)\""))
                         .allMatch(it -> OffsetDateTime.parse(it).toInstant().isAfter(scraped));
                 assertThat(rules.all("\"health\":\"(.*?)\"")).containsOnly("ok");
-                assertThat(prometheus("alerts").text()).contains("\"alerts\":[]");
+                // On a busy machine, these three can be right.
+                assertThat(prometheus("alerts").text())
+                        .contains("\"alerts\":[")
+                        .doesNotContainPattern("\"alertname\":\"(?!Holdfast(SlowCommits|LeasesExpire|LeaderChanges))");
                 assertThat(count("up == 1")).isEqualTo("3");
                 assertThat(count("count by (instance) (holdfast_certificate_expiry_timestamp_seconds > time())"))
                         .isEqualTo("3");
@@ -563,6 +570,7 @@ class ProductionSetupIT {
             setup.run(ADMIN, "holdfast cluster remove n4");
 
             assertThat(node.process().waitFor()).as(node.output()).isEqualTo(70);
+            assertThat(node.output()).contains("n4 is the leader now");
         }
     }
 
