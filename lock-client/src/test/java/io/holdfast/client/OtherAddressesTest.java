@@ -74,6 +74,13 @@ class OtherAddressesTest {
     }
 
     @Test
+    void a_member_at_whose_address_another_one_answers_has_a_row() throws Exception {
+        nodes.alias("n3:1", "n1");
+
+        assertThat(rows(router("n1:1"))).containsExactly("n1 n1:1 []", "n2 n2:1 []", "n3 n3:1 [OTHER_ADDRESS]");
+    }
+
+    @Test
     void a_leader_that_cannot_be_reached_is_not_tried_with_each_call() throws Exception {
         unreachable.addAll(List.of("n1:1", "n3:1"));
         Router router = router("outside:2");

@@ -11,6 +11,7 @@ import io.holdfast.client.internal.protocol.CallFailure;
 import io.holdfast.client.internal.protocol.ResponseReader;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.v1.GetNodeStatusResponse;
+import io.holdfast.v1.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -287,15 +288,39 @@ public final class ClusterSurvey {
                 term = Math.max(term, answer.getTerm());
             }
         }
+        addHiddenMembers(all, nodes);
         nodes.sort(Comparator.comparing(ClusterStatus.Node::id));
         return new ClusterStatus(cluster, leader, term, nodes, clusterId);
     }
 
+    /** Adds the members at whose address another node answers. Without them the cluster would seem complete. */
+    private static void addHiddenMembers(Map<String, Answer> answers, List<ClusterStatus.Node> nodes) {
+        List<Member> members = answers.values().stream()
+                .flatMap(answer -> answer.status().stream())
+                .filter(status -> !status.getLeaderId().isEmpty())
+                .flatMap(status -> status.getMembersList().stream())
+                .toList();
+        for (Member member : members) {
+            String endpoint = member.getEndpoint();
+            boolean hasAnswer = answers.containsKey(endpoint)
+                    && answers.get(endpoint).status().isPresent();
+            if (hasAnswer && nodes.stream().noneMatch(it -> it.id().equals(member.getNodeId()))) {
+                nodes.add(unknown(member.getNodeId(), endpoint, UnreachableNode.otherAddress(endpoint)));
+            }
+        }
+    }
+
+    private static ClusterStatus.Node unknown(String id, String endpoint, NodeTrouble why) {
+        NodeHealth health = new NodeHealth(false, List.of(why));
+        return new ClusterStatus.Node(id, endpoint, "UNKNOWN", false, -1, "", 0, "", 0, 0, "", health);
+    }
+
     private ClusterStatus.Node node(String endpoint, Answer answer) {
         if (answer.status().isEmpty()) {
-            NodeHealth health = new NodeHealth(false, answer.failure().stream().toList());
-            String id = router.idOf(endpoint).orElse(endpoint);
-            return new ClusterStatus.Node(id, endpoint, "UNKNOWN", false, -1, "", 0, "", 0, 0, "", health);
+            return unknown(
+                    router.idOf(endpoint).orElse(endpoint),
+                    endpoint,
+                    answer.failure().orElseThrow());
         }
         GetNodeStatusResponse status = answer.status().get();
         return new ClusterStatus.Node(

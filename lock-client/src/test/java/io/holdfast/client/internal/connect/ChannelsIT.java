@@ -44,19 +44,21 @@ class ChannelsIT {
     private final AtomicInteger renewals = new AtomicInteger();
     private final FakeCluster locks = new FakeCluster("ChannelsIT");
     private final List<DeadConnections> nodes = new ArrayList<>();
-    private Server server;
+    private final List<Server> servers = new ArrayList<>();
     private HoldfastClient client;
 
     @BeforeEach
     void start() throws IOException {
-        server = OkHttpServerBuilder.forPort(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), InsecureServerCredentials.create())
-                .addService(locks)
-                .addService(new Sessions())
-                .addService(new Cluster())
-                .build()
-                .start();
-        for (int i = 0; i < NODES; i++) {
+        for (int i = 1; i <= NODES; i++) {
+            Server server = OkHttpServerBuilder.forPort(
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                            InsecureServerCredentials.create())
+                    .addService(locks)
+                    .addService(new Sessions())
+                    .addService(new Cluster("n" + i))
+                    .build()
+                    .start();
+            servers.add(server);
             nodes.add(new DeadConnections(server.getPort()));
         }
         client = HoldfastClient.connect(
@@ -66,7 +68,7 @@ class ChannelsIT {
     @AfterEach
     void stop() throws IOException {
         client.close();
-        server.shutdownNow();
+        servers.forEach(Server::shutdownNow);
         locks.close();
         for (DeadConnections node : nodes) {
             node.close();
@@ -98,10 +100,16 @@ class ChannelsIT {
     }
 
     private final class Cluster extends ClusterServiceGrpc.ClusterServiceImplBase {
+        private final String id;
+
+        Cluster(String id) {
+            this.id = id;
+        }
+
         @Override
         public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> out) {
             GetNodeStatusResponse.Builder status =
-                    GetNodeStatusResponse.newBuilder().setNodeId("n1").setLeaderId("n1");
+                    GetNodeStatusResponse.newBuilder().setNodeId(id).setLeaderId("n1");
             for (int i = 0; i < NODES; i++) {
                 status.addMembers(Member.newBuilder()
                         .setNodeId("n" + (i + 1))
