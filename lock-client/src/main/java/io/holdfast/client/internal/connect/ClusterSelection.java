@@ -2,6 +2,7 @@ package io.holdfast.client.internal.connect;
 
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.Member;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -102,10 +103,11 @@ final class ClusterSelection {
         }
         absentSinceNanos = OptionalLong.of(absentSinceNanos.orElse(nowNanos));
         boolean isLongAbsent = nowNanos - absentSinceNanos.getAsLong() > ABSENT_NANOS;
-        return answers.entrySet().stream()
-                .filter(it -> configured.contains(it.getKey()) || reached.contains(it.getKey()))
+        Map<String, GetNodeStatusResponse> counted = new HashMap<>(answers);
+        counted.keySet().removeIf(endpoint -> !configured.contains(endpoint) && !reached.contains(endpoint));
+        return counted.entrySet().stream()
                 .filter(it -> isOther(it.getValue().getClusterId()) && hasLeader(it.getValue()))
-                .filter(it -> isLongAbsent || hasTakenItsPlace(it.getValue(), answers))
+                .filter(it -> isLongAbsent || hasTakenItsPlace(it.getValue(), counted))
                 .map(Map.Entry::getKey)
                 .findFirst();
     }

@@ -70,6 +70,14 @@ class ClusterSelectionTest {
     }
 
     @Test
+    void addresses_at_which_the_own_cluster_has_never_answered_make_no_majority() {
+        GetNodeStatusResponse larger = status("neighbour", "a", "b", "c", "z");
+
+        assertThat(selection("x", "y", "c").successor(Map.of("a", larger, "b", larger, "c", larger), 0))
+                .isEmpty();
+    }
+
+    @Test
     void an_election_behind_forwarded_ports_does_not_count_as_absence() {
         ClusterSelection forwarded = selection("x", "y", "c");
 
