@@ -223,7 +223,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
                 if (!uninterruptibly(this::release)) {
                     LOG.warn(
                             "The lock of job {} was lost before the job ended, and another host may have run the job at"
-                                    + " the same time. Is lockAtMostFor ({}) too short?",
+                                    + " the same time. If it was not revoked, lockAtMostFor ({}) is too short",
                             name,
                             lockConfiguration.getLockAtMostFor());
                 }
@@ -285,9 +285,14 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
          * the hand-off, the lock is released.
          */
         private Optional<Grant> shorten(Grant grant, Duration ttl) {
-            // Read before the renewal: a notice that the renewal does not show has a greater index.
-            Optional<Long> index =
-                    persistently(() -> Optional.of(client.stale().get(name).appliedIndex()));
+            // Read before the renewal: a notice that the renewal does not show has a greater index. A node that is far
+            // behind reports an index whose events are no longer stored; the lock then keeps its length.
+            Optional<Long> index = persistently(() -> {
+                long applied = client.stale().get(name).appliedIndex();
+                return client.inspect().history(name, 1).firstIndex() <= applied + 1
+                        ? Optional.of(applied)
+                        : Optional.empty();
+            });
             Optional<Grant> renewed = persistently(() -> renew(grant, ttl));
             if (index.isEmpty() || renewed.isEmpty() || renewed.get().notice().isPresent()) {
                 return renewed;
