@@ -12,13 +12,10 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.TokenStatus;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -138,14 +135,7 @@ class ElectionTest {
 
     @Test
     void the_token_of_a_hold_that_is_due_is_not_valid() {
-        TestStore small = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 99),
-                99,
-                99,
-                60_000_000_000L,
-                1,
-                1_000,
-                1 << 20));
+        TestStore small = TestStore.raised(TestLimits.of(99, 99, 99, 99, 99, 60_000_000_000L, 1, 1_000, 1 << 20));
         small.tries("other", "X", ofSeconds(5));
         var a = small.shares("k", "A", TTL);
         var b = small.shares("k", "B", ofSeconds(11));
@@ -157,14 +147,7 @@ class ElectionTest {
 
     @Test
     void the_token_of_an_expired_shared_hold_is_stale_while_others_share_the_lock() {
-        TestStore small = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 99),
-                99,
-                99,
-                60_000_000_000L,
-                1,
-                1_000,
-                1 << 20));
+        TestStore small = TestStore.raised(TestLimits.of(99, 99, 99, 99, 99, 60_000_000_000L, 1, 1_000, 1 << 20));
         small.tries("other", "X", ofSeconds(5));
         var a = small.shares("k", "A", TTL);
         var b = small.shares("k", "B", ofSeconds(60));

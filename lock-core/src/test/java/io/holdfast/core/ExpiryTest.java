@@ -15,13 +15,10 @@ import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.HoldView;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -53,14 +50,7 @@ class ExpiryTest {
 
     @Test
     void etcd_17642_the_remaining_time_of_a_lease_is_between_0_and_its_ttl() {
-        TestStore slow = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 100, Limit.WAITERS_PER_LOCK, 100, Limit.LOCKS_PER_SESSION, 100),
-                100,
-                100,
-                60_000_000_000L,
-                1,
-                1_000,
-                1 << 20));
+        TestStore slow = new TestStore(TestLimits.of(100, 100, 100, 100, 100, 60_000_000_000L, 1, 1_000, 1 << 20));
         slow.tries("first", "A", ofSeconds(1)); // expired before the others
         slow.tries("k", "B", ofSeconds(1));
         var client = slow.session(ofSeconds(1));
@@ -197,14 +187,7 @@ class ExpiryTest {
 
     @Test
     void an_object_that_is_due_has_ended_for_every_command() {
-        TestStore slow = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 100, Limit.WAITERS_PER_LOCK, 100, Limit.LOCKS_PER_SESSION, 100),
-                100,
-                100,
-                60_000_000_000L,
-                1,
-                1_000,
-                1 << 20));
+        TestStore slow = new TestStore(TestLimits.of(100, 100, 100, 100, 100, 60_000_000_000L, 1, 1_000, 1 << 20));
         for (String name : List.of("first", "k1", "k2", "k3", "k4")) {
             slow.tries(name, "A", ofSeconds(1));
         }

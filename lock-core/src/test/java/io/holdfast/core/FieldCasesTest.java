@@ -14,8 +14,6 @@ import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LockView;
@@ -150,14 +148,7 @@ class FieldCasesTest {
 
     @Test
     void etcd_9715_a_waiter_stays_in_the_queue_after_the_events_of_its_lock_were_removed() {
-        TestStore small = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 99),
-                99,
-                999,
-                60_000_000_000L,
-                99,
-                10,
-                1 << 20));
+        TestStore small = TestStore.raised(TestLimits.of(99, 99, 99, 99, 999, 60_000_000_000L, 99, 10, 1 << 20));
         small.tries("k", "A", TTL);
         var b = small.waits("k", "B", TTL);
         var c = small.waits("k", "C", TTL);
@@ -198,14 +189,7 @@ class FieldCasesTest {
 
     @Test
     void etcd_14019_each_listed_lock_can_be_queried_and_acquired() {
-        TestStore slow = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 99),
-                99,
-                99,
-                60_000_000_000L,
-                1,
-                1_000,
-                1 << 20));
+        TestStore slow = TestStore.raised(TestLimits.of(99, 99, 99, 99, 99, 60_000_000_000L, 1, 1_000, 1 << 20));
         for (int i = 0; i < 20; i++) {
             slow.tries("k" + i, "A", ofSeconds(1 + i % 2));
         }

@@ -10,14 +10,11 @@ import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.SessionId;
 import io.holdfast.core.view.TokenStatus;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -133,14 +130,7 @@ class HandOffTest {
 
     @Test
     void a_lock_cannot_be_handed_off_to_a_session_that_is_due() {
-        var tight = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 100, Limit.WAITERS_PER_LOCK, 100, Limit.LOCKS_PER_SESSION, 100),
-                100,
-                100,
-                TTL.toNanos(),
-                1,
-                1_000,
-                1 << 20));
+        var tight = TestStore.raised(TestLimits.of(100, 100, 100, 100, 100, TTL.toNanos(), 1, 1_000, 1 << 20));
         var first = tight.session(ofSeconds(1));
         var two = tight.session(ofSeconds(1));
         tight.tries("k", "A", TTL);

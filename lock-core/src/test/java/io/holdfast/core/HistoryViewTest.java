@@ -20,14 +20,11 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.SessionId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -124,14 +121,7 @@ class HistoryViewTest {
 
     @Test
     void a_wall_time_whose_events_were_removed_is_too_old() {
-        TestStore small = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 99),
-                99,
-                999,
-                60_000_000_000L,
-                99,
-                2,
-                1 << 20));
+        TestStore small = TestStore.raised(TestLimits.of(99, 99, 99, 99, 999, 60_000_000_000L, 99, 2, 1 << 20));
         for (long second = 1; second <= 4; second++) {
             small.wallTimeMillis = 1_000 * second;
             small.tries("n" + second, "A", TTL);
@@ -221,14 +211,7 @@ class HistoryViewTest {
 
     @Test
     void the_events_are_limited_in_number_and_the_first_complete_index_is_reported() {
-        TestStore small = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 99),
-                99,
-                999,
-                60_000_000_000L,
-                99,
-                10,
-                1 << 20));
+        TestStore small = TestStore.raised(TestLimits.of(99, 99, 99, 99, 999, 60_000_000_000L, 99, 10, 1 << 20));
         for (int i = 0; i < 10; i++) {
             small.tries("k", "A", TTL);
             small.release("k", "A");
@@ -246,14 +229,7 @@ class HistoryViewTest {
 
     @Test
     void the_events_are_limited_in_bytes() {
-        TestStore small = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 99),
-                99,
-                999,
-                60_000_000_000L,
-                99,
-                1_000,
-                20_000));
+        TestStore small = TestStore.raised(TestLimits.of(99, 99, 99, 99, 999, 60_000_000_000L, 99, 1_000, 20_000));
         var terms = HoldTerms.PLAIN.withValue("x".repeat(Bounds.MAX_VALUE_BYTES));
         for (int i = 0; i < 10; i++) {
             small.triesOn(terms, "k", "A", TTL);
@@ -264,14 +240,7 @@ class HistoryViewTest {
 
     @Test
     void unused_locks_finally_need_no_memory() {
-        TestStore small = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 99),
-                99,
-                9,
-                60_000_000_000L,
-                99,
-                10,
-                1 << 20));
+        TestStore small = TestStore.raised(TestLimits.of(99, 99, 99, 99, 9, 60_000_000_000L, 99, 10, 1 << 20));
         for (int i = 0; i < 1_000; i++) {
             small.tries("n" + i, "A", TTL);
             small.release("n" + i, "A");

@@ -17,33 +17,18 @@ import io.holdfast.core.model.SessionId;
 import io.holdfast.core.view.LimitView;
 import io.holdfast.core.view.SessionView;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
 /** Each limit of a store: it can be reached, but not exceeded, and there is room again afterwards. */
 class LimitsTest {
-    private static final Limits WIDE = new Limits(
-            Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 99),
-            99,
-            99,
-            60_000_000_000L,
-            99,
-            1_000,
-            1 << 20);
+    private static final Limits WIDE = TestLimits.of(99, 99, 99, 99, 99, 60_000_000_000L, 99, 1_000, 1 << 20);
     private static final Duration TTL = ofSeconds(10);
 
     @Test
     void leases_of_the_store() {
-        TestStore store = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 3, Limit.WAITERS_PER_LOCK, 9, Limit.LOCKS_PER_SESSION, 9),
-                9,
-                9,
-                60_000_000_000L,
-                9,
-                1_000,
-                1 << 20));
+        TestStore store = new TestStore(TestLimits.of(3, 9, 9, 9, 9, 60_000_000_000L, 9, 1_000, 1 << 20));
         var client = store.session(TTL);
         store.tries("k1", "A", TTL);
         store.waits("k1", "B", TTL);
@@ -59,14 +44,7 @@ class LimitsTest {
 
     @Test
     void waiters_of_one_lock() {
-        TestStore store = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 9, Limit.WAITERS_PER_LOCK, 2, Limit.LOCKS_PER_SESSION, 9),
-                9,
-                9,
-                60_000_000_000L,
-                9,
-                1_000,
-                1 << 20));
+        TestStore store = new TestStore(TestLimits.of(9, 2, 9, 9, 9, 60_000_000_000L, 9, 1_000, 1 << 20));
         store.tries("k", "A", TTL);
         var b = store.waits("k", "B", TTL);
         store.waits("k", "C", TTL);
@@ -81,14 +59,7 @@ class LimitsTest {
 
     @Test
     void locks_of_one_session_held_or_waited_for() {
-        TestStore store = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 9, Limit.WAITERS_PER_LOCK, 9, Limit.LOCKS_PER_SESSION, 2),
-                9,
-                9,
-                60_000_000_000L,
-                9,
-                1_000,
-                1 << 20));
+        TestStore store = new TestStore(TestLimits.of(9, 9, 2, 9, 9, 60_000_000_000L, 9, 1_000, 1 << 20));
         var client = store.session(TTL);
         store.tries("k2", "A", TTL);
         client.tries("k1");
@@ -102,14 +73,7 @@ class LimitsTest {
 
     @Test
     void answers_that_a_client_has_not_confirmed() {
-        TestStore store = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 9, Limit.WAITERS_PER_LOCK, 9, Limit.LOCKS_PER_SESSION, 9),
-                2,
-                9,
-                60_000_000_000L,
-                9,
-                1_000,
-                1 << 20));
+        TestStore store = new TestStore(TestLimits.of(9, 9, 9, 2, 9, 60_000_000_000L, 9, 1_000, 1 << 20));
         var client = store.session(TTL);
         var held = client.tries("k");
         client.release("nothing");
@@ -138,14 +102,7 @@ class LimitsTest {
 
     @Test
     void leases_and_waits_that_one_entry_sweeps() {
-        TestStore store = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 9),
-                9,
-                99,
-                60_000_000_000L,
-                4,
-                1_000,
-                1 << 20));
+        TestStore store = new TestStore(TestLimits.of(99, 99, 9, 9, 99, 60_000_000_000L, 4, 1_000, 1 << 20));
         for (int i = 0; i < 6; i++) {
             store.tries("k" + i, "A", ofSeconds(1));
             store.asks("k" + i, "B", ofSeconds(3), ofSeconds(1));
@@ -161,16 +118,7 @@ class LimitsTest {
 
     @Test
     void finished_requests_and_ended_sessions_that_are_remembered() {
-        State state = new State(
-                new Limits(
-                        Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 9),
-                        9,
-                        3,
-                        60_000_000_000L,
-                        4,
-                        1_000,
-                        1 << 20),
-                StoreImage.NEW);
+        State state = new State(TestLimits.of(99, 99, 9, 9, 3, 60_000_000_000L, 4, 1_000, 1 << 20), StoreImage.NEW);
         for (int i = 0; i < 10; i++) {
             state.finished.remember(new RequestId(0, i), FinishedRequest.of(FinishedRequest.Answer.HELD), i);
             state.endedSessions.remember(new SessionId(0, i), EndReason.EXPIRED, i);

@@ -9,11 +9,8 @@ import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -112,14 +109,7 @@ class LockDelayTest {
 
     @Test
     void a_lock_delay_that_is_due_prevents_no_grant_before_an_entry_ends_it() {
-        TestStore small = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 99),
-                99,
-                99,
-                60_000_000_000L,
-                1,
-                1_000,
-                1 << 20));
+        TestStore small = TestStore.raised(TestLimits.of(99, 99, 99, 99, 99, 60_000_000_000L, 1, 1_000, 1 << 20));
         small.triesOn(DELAYED, "k", "A", TTL);
         small.tries("other", "X", ofSeconds(14));
         small.pass(TTL);

@@ -3,7 +3,6 @@ package io.holdfast.core;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import java.util.List;
-import java.util.Map;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.EdgeCasesMode;
@@ -20,14 +19,7 @@ import net.jqwik.api.Tag;
  */
 class LockTableProperties {
     /** Limits that are low enough to be reached. */
-    static final Limits TIGHT = new Limits(
-            Map.of(Limit.LEASES, 6, Limit.WAITERS_PER_LOCK, 2, Limit.LOCKS_PER_SESSION, 2),
-            3,
-            5,
-            1_000_000_000L,
-            2,
-            9,
-            1_600);
+    static final Limits TIGHT = TestLimits.of(6, 2, 2, 3, 5, 1_000_000_000L, 2, 9, 1_600);
 
     /** Few sessions and names. */
     private static final Limits FEW = LockTableProperties.TIGHT

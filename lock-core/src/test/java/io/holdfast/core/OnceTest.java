@@ -10,14 +10,11 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.SessionId;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -110,14 +107,7 @@ class OnceTest {
 
     @Test
     void a_full_history_removes_its_oldest_request_and_refuses_requests_of_the_same_age() {
-        TestStore small = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 100, Limit.WAITERS_PER_LOCK, 100, Limit.LOCKS_PER_SESSION, 100),
-                100,
-                2,
-                60_000_000_000L,
-                100,
-                1_000,
-                1 << 20));
+        TestStore small = new TestStore(TestLimits.of(100, 100, 100, 100, 2, 60_000_000_000L, 100, 1_000, 1 << 20));
         var one = small.tries("k1", "A", TTL);
         small.release("k1", "A"); // remembers two requests: the acquire and its release
         var stuck = small.asking("k2", "A", TTL, TTL);
@@ -132,14 +122,7 @@ class OnceTest {
 
     @Test
     void retries_of_current_holds_and_waiters_are_recognized_even_if_the_history_is_full() {
-        TestStore small = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 100, Limit.WAITERS_PER_LOCK, 100, Limit.LOCKS_PER_SESSION, 100),
-                100,
-                1,
-                1_000_000_000L,
-                100,
-                1_000,
-                1 << 20));
+        TestStore small = new TestStore(TestLimits.of(100, 100, 100, 100, 1, 1_000_000_000L, 100, 1_000, 1 << 20));
         var holder = small.tries("k", "A", ofMinutes(10));
         var waiter = small.waits("k", "B", ofMinutes(10));
         small.pass(ofMinutes(5));

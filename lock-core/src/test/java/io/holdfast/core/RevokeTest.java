@@ -11,14 +11,11 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.RevocationNoticeView;
 import io.holdfast.core.view.TokenStatus;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -116,14 +113,7 @@ class RevokeTest {
 
     @Test
     void a_hold_whose_grace_period_has_ended_is_treated_as_ended_before_an_entry_expires_it() {
-        var limits = new Limits(
-                Map.of(Limit.LEASES, 100, Limit.WAITERS_PER_LOCK, 100, Limit.LOCKS_PER_SESSION, 100),
-                100,
-                100,
-                TTL.toNanos(),
-                1,
-                1_000,
-                1 << 20);
+        var limits = TestLimits.of(100, 100, 100, 100, 100, TTL.toNanos(), 1, 1_000, 1 << 20);
         var tight = TestStore.raised(limits);
         tight.tries("first", "X", ofSeconds(5));
         var a = tight.tries("k", "A", TTL);

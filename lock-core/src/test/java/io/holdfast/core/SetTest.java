@@ -12,13 +12,10 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestedLock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -286,14 +283,7 @@ class SetTest {
 
     @Test
     void each_lock_of_a_set_counts_in_the_limit() {
-        TestStore small = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 2, Limit.LOCKS_PER_SESSION, 3),
-                99,
-                99,
-                60_000_000_000L,
-                99,
-                1_000,
-                1 << 20));
+        TestStore small = TestStore.raised(TestLimits.of(99, 2, 3, 99, 99, 60_000_000_000L, 99, 1_000, 1 << 20));
         var client = small.session(TTL);
         client.tries("x");
         client.tries("y");

@@ -14,12 +14,9 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -129,14 +126,7 @@ class SharedTest {
     /** A holder that is due has ended for every command. */
     @Test
     void an_exclusive_hold_that_is_due_does_not_prevent_shared_grants() {
-        TestStore small = TestStore.raised(new Limits(
-                Map.of(Limit.LEASES, 99, Limit.WAITERS_PER_LOCK, 99, Limit.LOCKS_PER_SESSION, 99),
-                99,
-                99,
-                60_000_000_000L,
-                1,
-                1_000,
-                1 << 20));
+        TestStore small = TestStore.raised(TestLimits.of(99, 99, 99, 99, 99, 60_000_000_000L, 1, 1_000, 1 << 20));
         small.shares("k", "A", LONG);
         small.tries("other", "X", ofSeconds(4)); // takes the only place in the batch
         small.asks("k", "W", LONG, ofSeconds(5));

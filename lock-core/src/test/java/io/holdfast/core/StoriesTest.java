@@ -11,8 +11,6 @@ import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestId;
@@ -20,7 +18,6 @@ import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.SessionId;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -261,14 +258,7 @@ class StoriesTest {
 
     @Test
     void etcd_9360_a_mass_expiry_is_spread_over_entries_and_no_expired_owner_is_granted_a_lock() {
-        TestStore small = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 1_000, Limit.WAITERS_PER_LOCK, 100, Limit.LOCKS_PER_SESSION, 100),
-                10,
-                1_000,
-                60_000_000_000L,
-                10,
-                1_000,
-                1 << 20));
+        TestStore small = new TestStore(TestLimits.of(1_000, 100, 100, 10, 1_000, 60_000_000_000L, 10, 1_000, 1 << 20));
         IntStream.range(0, 95).forEach(i -> small.tries("k" + i, "A", ofSeconds(1)));
         var waiter = small.waits("k94", "B", ofSeconds(5));
         small.pass(ofSeconds(1));
@@ -283,14 +273,7 @@ class StoriesTest {
 
     @Test
     void hazelcast_26526_unused_locks_need_no_memory() {
-        TestStore small = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 1_000, Limit.WAITERS_PER_LOCK, 100, Limit.LOCKS_PER_SESSION, 100),
-                10,
-                50,
-                1_000_000_000L,
-                1_000,
-                1_000,
-                1 << 20));
+        TestStore small = new TestStore(TestLimits.of(1_000, 100, 100, 10, 50, 1_000_000_000L, 1_000, 1_000, 1 << 20));
         for (int i = 0; i < 10_000; i++) {
             small.tries("k" + i, "A", TTL);
             small.release("k" + i, "A");

@@ -12,15 +12,12 @@ import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.SessionId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,14 +54,7 @@ class TokenTest {
     @Tag("slow")
     void tokens_grow_when_one_entry_grants_more_locks_than_it_has_reserved_tokens() {
         int many = 70_000;
-        TestStore big = new TestStore(new Limits(
-                Map.of(Limit.LEASES, 10, Limit.WAITERS_PER_LOCK, 10, Limit.LOCKS_PER_SESSION, many),
-                many,
-                10,
-                60_000_000_000L,
-                10,
-                1_000,
-                1 << 20));
+        TestStore big = new TestStore(TestLimits.of(10, 10, many, many, 10, 60_000_000_000L, 10, 1_000, 1 << 20));
         var first = new LeaseOwner.OfSession(new SessionId(1, 1));
         var second = new LeaseOwner.OfSession(new SessionId(2, 2));
         List<Command> asks = new ArrayList<>();
