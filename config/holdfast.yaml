@@ -126,8 +126,8 @@ upgrade:
   # it, and older versions can no longer read the log. To be able to go back after an upgrade, set this to the present
   # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later. If you
   # copy this file, leave this key out: in a later version the number would hold the cluster back.
-  # Default: 5. Allowed: 1 to 5.
-  max-feature-level: 5
+  # Default: 6. Allowed: 1 to 6.
+  max-feature-level: 6
 
 grpc:
   # Maximum size of a request; a larger one is refused with REQUEST_TOO_LARGE.
@@ -232,6 +232,10 @@ http:
 
 # Settings of the port for Redis clients (bind.redis).
 redis:
+  # The address of this node that Redis clients get when they ask for the nodes of the cluster. auto is bind.redis, with
+  # the host of this member's client address in place of 0.0.0.0.
+  # Default: auto. Allowed: host:port, with a port of 1 to 65535, or auto.
+  advertise: auto
   # Maximum number of connections of Redis clients; more are closed at once.
   # Default: 10000. Allowed: 1 to 1000000.
   max-connections: 10000

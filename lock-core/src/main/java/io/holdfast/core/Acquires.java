@@ -73,8 +73,8 @@ final class Acquires {
                 return finish(acquire, context, FinishedRequest.Answer.DEADLOCK, new Outcome.Deadlock(cycle));
             }
         }
-        return queued(
-                grants.enqueue(List.of(requested), leaseFor(acquire, context), acquire.request(), acquire.waitNanos()));
+        return queued(grants.enqueue(
+                List.of(requested), leaseFor(acquire, context), List.of(acquire.request()), acquire.waitNanos()));
     }
 
     private Optional<Outcome> refusalOverLimits(Command.Acquire acquire, CommandContext context) {

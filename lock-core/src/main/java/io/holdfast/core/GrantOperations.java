@@ -2,6 +2,7 @@ package io.holdfast.core;
 
 import io.holdfast.core.command.Event;
 import io.holdfast.core.keyspace.HostedKeyspace;
+import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
@@ -91,6 +92,7 @@ final class GrantOperations {
         lease.attach(hold);
         lock.holders = lock.holders.with(hold);
         state.locksByPrincipal.add(lease.principal());
+        state.tellKeyspaces(lease.keyspace(), new LockChange.UsedByOther(lock.name));
         return hold;
     }
 
@@ -98,7 +100,7 @@ final class GrantOperations {
         return state.getOrCreateLock(requested.name(), requested.terms().mode().capacity());
     }
 
-    QueuedWaiter enqueue(List<RequestedLock> locks, LeaseState lease, RequestIdentity request, long waitNanos) {
+    QueuedWaiter enqueue(List<RequestedLock> locks, LeaseState lease, List<RequestIdentity> requests, long waitNanos) {
         QueuedWaiter waiter = new QueuedWaiter(
                 locks,
                 lease,
@@ -106,13 +108,14 @@ final class GrantOperations {
                 state.appliedIndex(),
                 state.clockNanos(),
                 QueuedWaiter.deadline(state.clockNanos(), waitNanos),
-                List.of(request));
+                requests);
         state.dirty.added(waiter);
         if (waiter.hasDeadline()) {
             state.deadlines.add(waiter);
         }
         state.addWaiter(waiter);
         for (RequestedLock requested : locks) {
+            state.tellKeyspaces(lease.keyspace(), new LockChange.UsedByOther(requested.name()));
             state.emit(new Event.Queued(
                     requested.name(),
                     lease.owner(),
@@ -191,6 +194,9 @@ final class GrantOperations {
         HostedKeyspace keyspace = state.keyspaces.get(hold.lease.keyspace());
         if (keyspace != null) {
             keyspace.holdEnded(hold.name());
+        }
+        if (reason == EndReason.REVOKED && hold.lease instanceof LeaseState.OfKey key) {
+            state.tellKeyspaces(key.keyspace(), new LockChange.Revoked(hold.name(), key.owner()));
         }
         if (reason == EndReason.EXPIRED || reason == EndReason.REVOKED) {
             startLockDelay(lock, hold.terms.lockDelayNanos());
@@ -281,17 +287,20 @@ final class GrantOperations {
         state.dirty.changed(hold);
         state.emit(new Event.Revoking(
                 hold.name(), hold.lease.owner(), hold.lease.label(), hold.token(), deadline, reason, by));
+        if (hold.lease instanceof LeaseState.OfKey key) {
+            state.tellKeyspaces(key.keyspace(), new LockChange.Revoking(hold.name(), key.owner()));
+        }
     }
 
     /**
      * Replaces a hold by one of the same owner in another mode, without a moment in which the lock is free. A
      * revocation notice stays in force.
      */
-    Hold convert(Hold before, RequestIdentity request, HoldTerms terms) {
+    Hold convert(Hold before, List<RequestIdentity> requests, HoldTerms terms) {
         RevocationNotice notice = before.notice;
         before.notice = null;
         Lock lock = removeHold(before, EndReason.CONVERTED);
-        Hold hold = newHold(lock, before.lease, state.nextToken(), List.of(request), terms);
+        Hold hold = newHold(lock, before.lease, state.nextToken(), requests, terms);
         if (notice != null) {
             notice.hold = hold;
             hold.notice = notice;
@@ -385,7 +394,10 @@ final class GrantOperations {
         if (waiter.isForSet()) {
             grantNow(waiter.requested, waiter.lease, waiter.requests);
         } else {
-            grantNow(waiter.requested.get(0), waiter.lease, waiter.requests);
+            Hold hold = grantNow(waiter.requested.get(0), waiter.lease, waiter.requests);
+            if (waiter.lease instanceof LeaseState.OfKey key) {
+                state.tellKeyspaces(key.keyspace(), new LockChange.Granted(hold.name(), key.owner(), hold.token()));
+            }
         }
     }
 

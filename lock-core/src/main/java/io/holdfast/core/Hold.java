@@ -7,7 +7,6 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
-import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.view.HoldOrigin;
@@ -92,8 +91,8 @@ final class Hold implements SnapshotRecord, Holders {
     }
 
     @Override
-    public @Nullable Hold of(LeaseOwner owner) {
-        return lease.owner().equals(owner) && lease.keyspace().isEmpty() ? this : null;
+    public @Nullable Hold of(OwnerKey owner) {
+        return lease.ownerKey().equals(owner) ? this : null;
     }
 
     @Override
@@ -184,7 +183,7 @@ final class Hold implements SnapshotRecord, Holders {
                 lease.label(),
                 token(),
                 logIndex,
-                lease.ttlNanos(),
+                lease.shownTtlNanos(),
                 Math.max(0, clockNanos - grantedAtNanos),
                 lease.remainingNanos(clockNanos),
                 terms,

@@ -25,8 +25,12 @@ sealed interface Holders permits Hold, Holders.Sorted {
     SequencedCollection<Hold> all();
 
     /** The hold that commands of this owner refer to. Never the hold of a key, which only its keyspace changes. */
+    default @Nullable Hold of(LeaseOwner owner) {
+        return of(new OwnerKey("", owner));
+    }
+
     @Nullable
-    Hold of(LeaseOwner owner);
+    Hold of(OwnerKey owner);
 
     @Nullable
     Hold of(FencingToken token);
@@ -87,7 +91,7 @@ sealed interface Holders permits Hold, Holders.Sorted {
         private static final Holders NONE = new Sorted();
 
         private final NavigableMap<FencingToken, Hold> byToken = new TreeMap<>();
-        private final NavigableMap<LeaseOwner, Hold> byOwner = new TreeMap<>();
+        private final NavigableMap<OwnerKey, Hold> byOwner = new TreeMap<>();
         private int permits;
 
         private Sorted() {}
@@ -98,7 +102,7 @@ sealed interface Holders permits Hold, Holders.Sorted {
 
         private Sorted add(Hold hold) {
             byToken.put(hold.token(), hold);
-            byOwner.put(hold.lease.owner(), hold);
+            byOwner.put(hold.lease.ownerKey(), hold);
             permits += hold.permits();
             return this;
         }
@@ -109,7 +113,7 @@ sealed interface Holders permits Hold, Holders.Sorted {
         }
 
         @Override
-        public @Nullable Hold of(LeaseOwner owner) {
+        public @Nullable Hold of(OwnerKey owner) {
             return byOwner.get(owner);
         }
 
@@ -136,7 +140,7 @@ sealed interface Holders permits Hold, Holders.Sorted {
         @Override
         public Holders without(Hold hold) {
             byToken.remove(hold.token());
-            byOwner.remove(hold.lease.owner());
+            byOwner.remove(hold.lease.ownerKey());
             permits -= hold.permits();
             return byToken.size() == 1 ? byToken.firstEntry().getValue() : this;
         }

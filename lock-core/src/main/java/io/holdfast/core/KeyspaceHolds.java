@@ -2,6 +2,7 @@ package io.holdfast.core;
 
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.KeyspaceLocks;
+import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
@@ -17,12 +18,29 @@ final class KeyspaceHolds implements KeyspaceLocks {
     private final State state;
     private final GrantOperations grants;
     private final LeaseTable leases;
+    private final KeyspaceQueues queues;
 
     KeyspaceHolds(String keyspace, State state, GrantOperations grants, LeaseTable leases) {
         this.keyspace = keyspace;
         this.state = state;
         this.grants = grants;
         this.leases = leases;
+        this.queues = new KeyspaceRequests(keyspace, state, grants, leases);
+    }
+
+    @Override
+    public KeyspaceQueues queues() {
+        return queues;
+    }
+
+    @Override
+    public long wallTimeMillis() {
+        return state.events.wallTimeMillis();
+    }
+
+    @Override
+    public long lastToken() {
+        return state.lastToken();
     }
 
     @Override
@@ -45,9 +63,13 @@ final class KeyspaceHolds implements KeyspaceLocks {
     public Optional<String> limitReached(LockName name, String principal) {
         return state.refusalOfNewLocks(List.of(name))
                 .or(() -> state.refusalOfLockCount(null, principal, 1))
-                .map(refusal -> refusal instanceof Outcome.LimitReached limit
-                        ? "at most " + limit.limit() + " " + limit.what()
-                        : refusal.toString());
+                .map(KeyspaceHolds::inWords);
+    }
+
+    static String inWords(Outcome refusal) {
+        return refusal instanceof Outcome.LimitReached limit
+                ? "at most " + limit.limit() + " " + limit.what()
+                : refusal.toString();
     }
 
     @Override
@@ -79,7 +101,14 @@ final class KeyspaceHolds implements KeyspaceLocks {
             String principal,
             long deadlineNanos) {
         LeaseState lease = new LeaseState.OfKey(
-                owner, state.nextSequence(), deadlineNanos, ttl(deadlineNanos), label, keyspace, principal);
+                owner,
+                state.nextSequence(),
+                deadlineNanos,
+                ttl(deadlineNanos),
+                label,
+                keyspace,
+                principal,
+                state.keyspaces);
         leases.add(lease);
         grants.grantKey(name, lease, token);
     }

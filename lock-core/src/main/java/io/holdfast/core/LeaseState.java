@@ -5,6 +5,7 @@ import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.image.OwnerImage;
 import io.holdfast.core.image.SnapshotRecord;
+import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.LeaseOwner;
@@ -15,6 +16,7 @@ import io.holdfast.core.view.SessionView;
 import io.holdfast.core.view.WaitForEdge;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -99,10 +101,26 @@ abstract sealed class LeaseState extends Expirable {
         return "";
     }
 
+    final OwnerKey ownerKey() {
+        return new OwnerKey(keyspace(), owner());
+    }
+
+    /**
+     * The lease that a keyspace keeps for its request; null for all others. It is only shown, and never expires here.
+     */
+    HostedKeyspace.@Nullable RequestLease keptByKeyspace() {
+        return null;
+    }
+
+    final long shownTtlNanos() {
+        HostedKeyspace.RequestLease kept = keptByKeyspace();
+        return kept == null ? ttlNanos : kept.ttlNanos();
+    }
+
     final long remainingNanos(long clockNanos) {
-        return deadlineNanos() == KeyspaceLocks.NO_DEADLINE
-                ? KeyspaceLocks.NO_DEADLINE
-                : Math.max(0, deadlineNanos() - clockNanos);
+        HostedKeyspace.RequestLease kept = keptByKeyspace();
+        long deadline = kept == null ? deadlineNanos() : kept.deadlineNanos();
+        return deadline == KeyspaceLocks.NO_DEADLINE ? KeyspaceLocks.NO_DEADLINE : Math.max(0, deadline - clockNanos);
     }
 
     /** {@return the edge of the wait-for graph from this owner to one that holds the lock or is ahead in its queue} */
@@ -383,9 +401,10 @@ abstract sealed class LeaseState extends Expirable {
         }
     }
 
-    /** The lease of a key in a keyspace. It has one hold and never waits. */
+    /** The lease of a key or a request in a keyspace. It has one hold or one waiter. */
     static final class OfKey extends OfHold {
         private final String keyspace;
+        private final Map<String, HostedKeyspace> keyspaces;
 
         OfKey(
                 LeaseOwner.OneShot owner,
@@ -394,9 +413,24 @@ abstract sealed class LeaseState extends Expirable {
                 long ttlNanos,
                 String label,
                 String keyspace,
-                String principal) {
+                String principal,
+                Map<String, HostedKeyspace> keyspaces) {
             super(owner, sequence, deadlineNanos, ttlNanos, label, principal);
             this.keyspace = keyspace;
+            this.keyspaces = keyspaces;
+        }
+
+        @Override
+        HostedKeyspace.@Nullable RequestLease keptByKeyspace() {
+            HostedKeyspace keeper = keyspaces.get(keyspace);
+            if (keeper == null || isUnused()) {
+                return null;
+            }
+            QueuedWaiter waiter = singleWaiter();
+            LockName name = waiter != null
+                    ? waiter.firstName()
+                    : holds().iterator().next().name();
+            return keeper.leaseOf(name, owner()).orElse(null);
         }
 
         @Override

@@ -80,6 +80,12 @@ final class Lock {
     /** Explains why the owner waits; empty if it does not wait. */
     Optional<WaitExplanation> explainWait(LeaseOwner owner, long clockNanos, int maxAhead) {
         QueuedWaiter waiter = queue.of(owner);
+        if (waiter == null) { // it can be the request of a keyspace
+            waiter = queue.all().stream()
+                    .filter(it -> it.lease.owner().equals(owner))
+                    .findFirst()
+                    .orElse(null);
+        }
         if (waiter == null) {
             return Optional.empty();
         }

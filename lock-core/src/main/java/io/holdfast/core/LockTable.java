@@ -10,7 +10,6 @@ import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.StoreImage;
 import io.holdfast.core.keyspace.CommandLevels;
-import io.holdfast.core.keyspace.EntryBudget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
@@ -135,18 +134,17 @@ public final class LockTable {
     public Applied apply(Position position, List<Command> commands) {
         state.advanceTo(position);
         leases.expireDue();
-        if (state.featureLevel() >= FeatureLevel.STRICT_KEYS) {
-            state.keyspaces.values().forEach(keyspace -> keyspace.expireDue(state.clockNanos()));
-        }
-        EntryBudget budget = new EntryBudget();
+        KeyspaceEntry keyspaces = new KeyspaceEntry(state);
+        keyspaces.expireDue();
         List<Outcome> outcomes = new ArrayList<>(commands.size());
         for (Command command : commands) {
-            outcomes.add(run(command, budget));
+            outcomes.add(run(command, keyspaces));
+            keyspaces.endCommand(outcomes.size() - 1);
         }
-        return new Applied(position, outcomes, state.takeEvents());
+        return new Applied(position, outcomes, state.takeEvents(), keyspaces.messages());
     }
 
-    private Outcome run(Command command, EntryBudget budget) {
+    private Outcome run(Command command, KeyspaceEntry keyspaces) {
         int needed = commandLevels.of(command);
         if (needed > state.featureLevel()) {
             return new Outcome.FeatureLevelTooLow(needed, state.featureLevel());
@@ -161,8 +159,7 @@ public final class LockTable {
             case Command.SetLimit set -> requests.setLimit(set);
             case Command.RaiseFeatureLevel raise ->
                 new Outcome.FeatureLevel(state.raiseFeatureLevel(raise.level(), raise.storeMib()));
-            case Command.OnKeyspace on ->
-                budget.execute(keyspaceOf(on), state.featureLevel(), state.clockNanos(), on.command());
+            case Command.OnKeyspace on -> keyspaces.execute(keyspaceOf(on), on);
         };
     }
 

@@ -89,7 +89,7 @@ final class MultiLocks {
                 return history.finish(session, all.request(), FinishedRequest.Answer.DEADLOCK, deadlock);
             }
         }
-        return queued(grants.enqueue(all.locks(), leaseFor(all, session), all.request(), all.waitNanos()));
+        return queued(grants.enqueue(all.locks(), leaseFor(all, session), List.of(all.request()), all.waitNanos()));
     }
 
     /**

@@ -141,8 +141,8 @@ final class RequestHistory {
             case TARGET_BUSY -> new Outcome.TargetBusy();
             case REVOKED -> revoked(lock, token);
             case DEADLOCK -> new Outcome.Deadlock(List.of());
-            // The id belongs to a request that set a limit. No client uses one id for both.
-            case LIMIT_SET -> new Outcome.AlreadyAnswered();
+            // The id belongs to a request of another kind. No client uses one id for both.
+            case LIMIT_SET, EXECUTED -> new Outcome.AlreadyAnswered();
             case PROCLAIMED -> new Outcome.Proclaimed(new FencingToken(token), viewIfSame(hold, token));
         };
     }

@@ -338,7 +338,7 @@ final class Requests {
         if (convert.mode() instanceof HoldMode.Exclusive && holders > 1) {
             return finish(convert, context, FinishedRequest.Answer.NOT_ALONE, new Outcome.NotAlone(holders));
         }
-        return acquires.granted(grants.convert(hold, convert.request(), hold.terms.withMode(convert.mode())));
+        return acquires.granted(grants.convert(hold, List.of(convert.request()), hold.terms.withMode(convert.mode())));
     }
 
     /** The hold already has the requested mode. It keeps its token and answers this request too. */

@@ -15,6 +15,7 @@ import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.image.SnapshotRecord;
 import io.holdfast.core.image.StoreImage;
 import io.holdfast.core.keyspace.HostedKeyspace;
+import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
@@ -95,6 +96,8 @@ final class State {
 
     /** The keyspaces of other protocols by id. They track their own changes. */
     final NavigableMap<String, HostedKeyspace> keyspaces = new TreeMap<>();
+
+    final PendingLockChanges lockChanges = new PendingLockChanges();
 
     /** Stored from feature level 2 on. */
     final EventHistory events;
@@ -270,6 +273,10 @@ final class State {
         return token;
     }
 
+    long lastToken() {
+        return lastToken;
+    }
+
     long nextSequence() {
         return ++lastSequence;
     }
@@ -307,6 +314,13 @@ final class State {
         }
     }
 
+    /** Records a change for the keyspaces. The id is that of the keyspace whose request has changed, or empty. */
+    void tellKeyspaces(String keyspace, LockChange change) {
+        if (featureLevel >= FeatureLevel.LOCK_CHANGES) {
+            lockChanges.add(keyspace, change);
+        }
+    }
+
     List<Event> takeEvents() {
         List<Event> taken = List.copyOf(newEvents);
         newEvents.clear();
@@ -329,6 +343,7 @@ final class State {
             lock.isRemoved = true;
             locks.remove(lock.name);
             lock.name.namespace().ifPresent(locksByNamespace::remove);
+            tellKeyspaces("", new LockChange.Freed(lock.name));
         }
     }
 

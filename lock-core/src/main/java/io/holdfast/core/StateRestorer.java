@@ -6,7 +6,6 @@ import io.holdfast.core.image.OwnerImage;
 import io.holdfast.core.image.StoreImage;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.FencingToken;
-import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestedLock;
 import java.util.Comparator;
@@ -97,8 +96,7 @@ final class StateRestorer {
     }
 
     private void restoreHold(Image.OfLock it) {
-        LeaseOwner owner = it.owner().owner();
-        Lock lock = lock(new RequestedLock(it.name(), it.terms()), owner);
+        Lock lock = lock(new RequestedLock(it.name(), it.terms()), it.owner());
         require(lock.hasRoomFor(it.terms().mode()), "it conflicts with another hold of the lock");
         requireUpTo(store.lastToken(), it.token().value(), "token");
         requireUpTo(store.appliedIndex(), it.logIndex(), "log index");
@@ -152,7 +150,7 @@ final class StateRestorer {
         checkSequence(it.sequence());
         List<RequestedLock> locks = it.locks();
         for (RequestedLock requested : locks) {
-            var unused = lock(requested, it.owner().owner());
+            var unused = lock(requested, it.owner());
         }
         LeaseState lease = lease(it.owner());
         QueuedWaiter waiter = new QueuedWaiter(
@@ -174,10 +172,11 @@ final class StateRestorer {
     }
 
     /** Returns the lock, and checks that the owner neither holds it nor waits for it. */
-    private Lock lock(RequestedLock requested, LeaseOwner owner) {
+    private Lock lock(RequestedLock requested, OwnerImage image) {
+        OwnerKey owner = new OwnerKey(image instanceof OwnerImage.OfKey it ? it.keyspace() : "", image.owner());
         Lock lock = lock(requested.name(), requested.terms().mode().capacity());
-        require(lock.holders.of(owner) == null, () -> owner + " already holds the lock");
-        require(lock.queue.of(owner) == null, () -> owner + " already waits for the lock");
+        require(lock.holders.of(owner) == null, () -> image.owner() + " already holds the lock");
+        require(lock.queue.of(owner) == null, () -> image.owner() + " already waits for the lock");
         return lock;
     }
 
@@ -245,7 +244,8 @@ final class StateRestorer {
                         it.ttlNanos(),
                         state.labels.share(it.label()),
                         it.keyspace(),
-                        it.principal());
+                        it.principal(),
+                        state.keyspaces);
                 addDeadline(lease);
                 yield lease;
             }

@@ -3,6 +3,7 @@ package io.holdfast.core;
 import io.holdfast.core.model.LeaseOwner;
 import java.util.Collection;
 import java.util.NavigableMap;
+import java.util.SequencedCollection;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +14,7 @@ final class WaitQueue {
 
     // Sorted maps instead of hash maps, because clients choose the owner names.
     private final NavigableMap<Long, QueuedWaiter> bySequence = new TreeMap<>();
-    private final NavigableMap<LeaseOwner, QueuedWaiter> byOwner = new TreeMap<>();
+    private final NavigableMap<OwnerKey, QueuedWaiter> byOwner = new TreeMap<>();
 
     /** Waiters whose owner also waits for other locks. */
     private final NavigableMap<Long, QueuedWaiter> multiWaiters = new TreeMap<>();
@@ -33,14 +34,20 @@ final class WaitQueue {
         return isEmpty() ? null : bySequence.firstEntry().getValue();
     }
 
+    /** The waiter that commands of this owner refer to. Never the request of a keyspace. */
     @Nullable
     QueuedWaiter of(LeaseOwner owner) {
+        return isEmpty() ? null : of(new OwnerKey("", owner));
+    }
+
+    @Nullable
+    QueuedWaiter of(OwnerKey owner) {
         return byOwner.get(owner);
     }
 
     /** In queue order. */
-    Collection<QueuedWaiter> all() {
-        return bySequence.values();
+    SequencedCollection<QueuedWaiter> all() {
+        return bySequence.sequencedValues();
     }
 
     /** The waiters before this sequence whose owner also waits for other locks, in queue order. */
@@ -61,14 +68,14 @@ final class WaitQueue {
     WaitQueue with(QueuedWaiter waiter) {
         WaitQueue queue = isEmpty() ? new WaitQueue() : this;
         queue.bySequence.put(waiter.sequence, waiter);
-        queue.byOwner.put(waiter.lease.owner(), waiter);
+        queue.byOwner.put(waiter.lease.ownerKey(), waiter);
         return queue;
     }
 
     /** {@return the queue without a waiter; this object must not be used any longer} */
     WaitQueue without(QueuedWaiter waiter) {
         bySequence.remove(waiter.sequence);
-        byOwner.remove(waiter.lease.owner());
+        byOwner.remove(waiter.lease.ownerKey());
         multiWaiters.remove(waiter.sequence);
         return bySequence.isEmpty() ? EMPTY : this;
     }

@@ -46,7 +46,8 @@ public interface DoorClient {
 
     /**
      * Sends a command to the leader. The commands of one connection take effect in the order of these calls, and not
-     * after the permissions of their caller have changed.
+     * after the permissions of their caller have changed. If the leader changes, the node repeats a command, which has
+     * one effect. A refused command does not stop later ones.
      *
      * @param command encodes the command with the permissions of its caller
      * @param keepsOrReturnsLock whether the limit of requests per second does not apply. It does not apply either if
@@ -55,6 +56,19 @@ public interface DoorClient {
      *     unknown; all later commands then fail too, and the door must close the connection
      */
     CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock);
+
+    /**
+     * Delivers the replies to all later commands on the thread of {@link OpenDoor#onMessage}, in log order with the
+     * messages: after those of their own command, and before those of any later one. A follower then replies only when
+     * it has applied the command itself, which takes some milliseconds more. A refusal can come on any thread.
+     */
+    void replyInLogOrder();
+
+    /**
+     * {@return a client for one call on this connection} It has the limits of this client, no credentials yet, and an
+     * order of its own. A command with an unknown outcome therefore fails only the later commands of that call.
+     */
+    DoorClient fork();
 
     /**
      * Writes to the audit log that credentials or permissions did not suffice. Any thread can call this.

@@ -1,5 +1,11 @@
 package io.holdfast.door;
 
+import io.holdfast.core.keyspace.HostedKeyspace;
+import io.holdfast.core.model.Bytes;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
+
 /** What a node offers to a door as a whole. {@link DoorClient} is what it offers for each connection. */
 public interface DoorContext {
     /** {@return the value of one of the {@link FrontDoor#settings}} */
@@ -7,4 +13,28 @@ public interface DoorContext {
 
     /** {@return the size of the largest encoded command that fits into a log entry} */
     int maxCommandBytes();
+
+    /** {@return the members of the cluster and their health} */
+    DoorCluster cluster();
+
+    /** {@return runs short tasks of the door, until the node stops} */
+    ScheduledExecutorService timer();
+
+    /**
+     * Sends a command of the door itself to the leader, such as the renewal of many sessions. No permissions and no
+     * limit of requests apply, and it has no order with other commands. Any thread can call this.
+     *
+     * @param command the encoded command, at most {@link #maxCommandBytes}
+     * @return as {@link DoorClient#submit}; a failure does not affect other commands
+     */
+    CompletionStage<Bytes> submit(Bytes command);
+
+    /**
+     * Reads the keyspace of this door on this node, which can be behind the leader. Waits while an entry is applied.
+     *
+     * @param <T> the type of the result
+     * @param query must be quick, change nothing and keep no reference to the keyspace
+     * @return its result
+     */
+    <T> T readHere(Function<HostedKeyspace, T> query);
 }

@@ -16,6 +16,10 @@ public sealed interface DoorSetting<T> {
     record Size(String name, String defaultText, String min, String max, String explanation)
             implements DoorSetting<Long> {}
 
+    /** A text that matches a regular expression. The limit says the same in words. */
+    record Word(String name, String defaultText, String pattern, String limit, String explanation)
+            implements DoorSetting<String> {}
+
     /** A file that the node can read, or none. */
     record OptionalFile(String name, String explanation) implements DoorSetting<Optional<Path>> {}
 }

@@ -43,6 +43,7 @@ public sealed interface Command {
             case RenewSessions it -> 1;
             case RaiseFeatureLevel it -> 1;
             case SetLimit it -> it.limit.featureLevel();
+            case OnKeyspace it when it.request.isPresent() -> FeatureLevel.KEYSPACE_REQUEST_IDS;
             case OnKeyspace it -> FeatureLevel.KEYSPACES; // its keyspace can need more: KeyspaceType.featureLevel
         };
     }
@@ -425,16 +426,29 @@ public sealed interface Command {
     }
 
     /**
-     * Executes a command of another protocol on its keyspace. Has one effect each time that it is applied, so a client
-     * must not repeat it if the outcome is unknown.
+     * Executes a command of another protocol on its keyspace. Without a request id, it has one effect each time that it
+     * is applied. With one, a duplicate gets {@link Outcome.AlreadyAnswered}; the store does not keep the reply.
      *
      * @param keyspace the id of the keyspace
      * @param command the command as the keyspace encodes it
+     * @param request the identity that all retries share
+     * @param followsPrevious whether it needs the request whose id is lower by 1. If that has not been executed, this
+     *     one gets {@link Outcome.TooLate}, so the commands of a connection keep their order through retries
      */
-    record OnKeyspace(String keyspace, Bytes command) implements Command {
-        /** Refuses an invalid id. */
+    record OnKeyspace(
+            String keyspace, Bytes command, Optional<RequestIdentity.Identified> request, boolean followsPrevious)
+            implements Command {
+        /** Refuses an invalid id, and an order without a request id. */
         public OnKeyspace {
             RecordChecks.keyspace(keyspace);
+            if (followsPrevious && request.isEmpty()) {
+                throw new IllegalArgumentException("a command without a request id cannot follow another one");
+            }
+        }
+
+        /** Creates a command without a request id. */
+        public OnKeyspace(String keyspace, Bytes command) {
+            this(keyspace, command, Optional.empty(), false);
         }
     }
 }

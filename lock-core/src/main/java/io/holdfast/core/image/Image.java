@@ -190,7 +190,7 @@ public sealed interface Image {
             RecordChecks.atLeast(1, logIndex, "log index");
             RecordChecks.atLeast(0, queuedAtNanos, "queue time");
             RecordChecks.atLeast(0, deadlineNanos, "deadline");
-            requests = RecordChecks.notEmpty(requests);
+            requests = owner instanceof OwnerImage.OfKey ? List.copyOf(requests) : RecordChecks.notEmpty(requests);
             others = List.copyOf(others);
             LockName last = name;
             for (RequestedLock other : others) {

@@ -42,7 +42,7 @@ public final class EntryBudget {
      */
     public Outcome execute(HostedKeyspace keyspace, int featureLevel, long leaseTimeNanos, Bytes command) {
         boolean isStrict = featureLevel >= FeatureLevel.BUDGETS;
-        if (isStrict && (work >= MAX_WORK || output >= MAX_OUTPUT)) {
+        if (isStrict && isUsedUp()) {
             return new Outcome.Deferred();
         }
         Budget budget = isStrict ? Budget.strict() : Budget.lenient(Math.max(SMALL_OUTPUT, OUTPUT_CEILING - output));
@@ -50,9 +50,17 @@ public final class EntryBudget {
         work += budget.work();
         // The real size, so that the limit of the entry also holds for a keyspace that charges too little.
         output += reply.reply().length();
-        for (Bytes message : reply.messages()) {
-            output += BYTES_PER_MESSAGE + message.length();
-        }
+        reply.messages().forEach(this::countMessage);
         return reply;
+    }
+
+    /** {@return whether further commands are deferred, from {@link FeatureLevel#BUDGETS} on} */
+    public boolean isUsedUp() {
+        return work >= MAX_WORK || output >= MAX_OUTPUT;
+    }
+
+    /** Adds a message to the output of the entry. */
+    public void countMessage(Bytes message) {
+        output += BYTES_PER_MESSAGE + message.length();
     }
 }

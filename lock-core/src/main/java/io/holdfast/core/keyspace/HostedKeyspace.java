@@ -2,7 +2,9 @@ package io.holdfast.core.keyspace;
 
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -57,7 +59,45 @@ public interface HostedKeyspace {
      *
      * @param name the lock with the name of the key
      */
-    void holdEnded(LockName name);
+    default void holdEnded(LockName name) {}
+
+    /**
+     * Receives the changes of the lock table in their order, from
+     * {@link io.holdfast.core.model.FeatureLevel#LOCK_CHANGES} on. Called after each command and after each call of
+     * {@link #expireDue}, never inside another call. It has no budget, so it must do little work for each change.
+     *
+     * @param leaseTimeNanos the lease time of the entry
+     * @param change the change
+     */
+    default void onLockChange(long leaseTimeNanos, LockChange change) {}
+
+    /**
+     * {@return the messages since the last call that are not part of a reply} Called after {@link #expireDue} and after
+     * each command of any client, so it must be quick if there are none.
+     */
+    default List<Bytes> takeMessages() {
+        return List.of();
+    }
+
+    /**
+     * Describes the lease of a {@linkplain KeyspaceQueues request}, for lists and for clients of other protocols.
+     * Changes nothing.
+     *
+     * @param name the lock
+     * @param owner the name of the request
+     * @return its lease; empty if it has none
+     */
+    default Optional<RequestLease> leaseOf(LockName name, LeaseOwner.OneShot owner) {
+        return Optional.empty();
+    }
+
+    /**
+     * The lease of a request.
+     *
+     * @param ttlNanos its TTL, in ns
+     * @param deadlineNanos the lease time at which it expires, in ns
+     */
+    record RequestLease(long ttlNanos, long deadlineNanos) {}
 
     /**
      * {@return an upper estimate of the heap that the keyspace needs, without the holds of its keys} It depends only on

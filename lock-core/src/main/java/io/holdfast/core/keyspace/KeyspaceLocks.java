@@ -31,6 +31,12 @@ public interface KeyspaceLocks {
     /** {@return the feature level of the store} */
     int featureLevel();
 
+    /** {@return the leader's wall clock in this entry, in ms since 1970} It can be wrong, and it can go back. */
+    long wallTimeMillis();
+
+    /** {@return the queues, for a protocol whose clients wait} */
+    KeyspaceQueues queues();
+
     /**
      * Checks whether another client uses a lock. A hold of this keyspace does not count.
      *
@@ -60,6 +66,9 @@ public interface KeyspaceLocks {
 
     /** {@return a fencing token, greater than all earlier ones} */
     FencingToken nextToken();
+
+    /** {@return the greatest token so far; 0 if there is none} Every later token is greater. */
+    long lastToken();
 
     /**
      * Records that a key was created. Replaces the hold of a deleted key with the same name.

@@ -3,7 +3,7 @@ package io.holdfast.core.model;
 /** Feature levels. A cluster uses the commands of a level when all its nodes support that level. */
 public final class FeatureLevel {
     /** The highest feature level that this version supports. */
-    public static final int NEWEST = 5;
+    public static final int NEWEST = 6;
 
     /** From this feature level on, log entries and events contain the leader's wall time. */
     public static final int WALL_TIMES = 3;
@@ -28,6 +28,15 @@ public final class FeatureLevel {
      * atomic, channels need permissions, and all keys expire without a command.
      */
     public static final int STRICT_KEYS = 5;
+
+    /** From this feature level on, the command of a keyspace can have a request id, and then has one effect. */
+    public static final int KEYSPACE_REQUEST_IDS = 6;
+
+    /** From this feature level on, keyspaces are told about changes of the lock table. */
+    public static final int LOCK_CHANGES = 6;
+
+    /** From this feature level on, Redis clients have all of Lua, the time of day, sets, databases and waiting. */
+    public static final int REDIS_LIBRARIES = 6;
 
     private FeatureLevel() {}
 }

@@ -67,7 +67,9 @@ public record FinishedRequest(Answer answer, long token) {
         /** Acquire: waiting would cause a deadlock. */
         DEADLOCK,
         /** Set limit: the limit was set. */
-        LIMIT_SET
+        LIMIT_SET,
+        /** Command of a keyspace: it was executed. */
+        EXECUTED
     }
 
     public static FinishedRequest ended(EndReason how, Optional<FencingToken> token) {

@@ -238,6 +238,7 @@ public final class ConfigKeys {
         List<ConfigKey<?>> all = new ArrayList<>(DECLARED);
         for (FrontDoor door : doors) {
             all.add(all.indexOf(BIND_HTTP), bind(door));
+            all.add(advertise(door));
             all.add(maxConnections(door));
             door.settings().forEach(setting -> all.add(of(door, setting)));
         }
@@ -250,6 +251,19 @@ public final class ConfigKeys {
                 "bind." + door.name(),
                 "For programs that use " + door.protocol()
                         + " for locks. Has the same encryption as the client port. See docs/" + door.name() + ".md.");
+    }
+
+    /** {@return the key with the address that the clients of a door are told} */
+    public static ConfigKey<Optional<HostPort>> advertise(FrontDoor door) {
+        return new ConfigKey<>(
+                door.name() + ".advertise",
+                "auto",
+                HostPort.LIMIT + ", or auto",
+                "The address of this node that " + door.protocol() + " clients get when they ask for the nodes of the"
+                        + " cluster. auto is bind." + door.name() + ", with the host of this member's client address in"
+                        + " place of 0.0.0.0.",
+                text -> optional(text, "auto", HostPort::parse),
+                HostPort::hint);
     }
 
     /** {@return the key that limits the connections of a door} */
@@ -269,6 +283,13 @@ public final class ConfigKeys {
         DoorSetting<?> any = setting;
         ConfigKey<?> key = switch (any) {
             case DoorSetting.Size it -> size(name, it.defaultText(), it.min(), it.max(), it.explanation());
+            case DoorSetting.Word it ->
+                key(
+                        name,
+                        it.defaultText(),
+                        it.limit(),
+                        it.explanation(),
+                        text -> Optional.of(text).filter(word -> word.matches(it.pattern())));
             case DoorSetting.OptionalFile it -> optionalFile(name, "a file", it.explanation());
         };
         return (ConfigKey<T>) key;

@@ -35,6 +35,11 @@ final class DoorConnection implements DoorClient {
     private final int maxCommandBytes;
     private final OrderedCommands commands;
 
+    /** Stands for the connection, which all forks share. */
+    private final Object connection;
+
+    private boolean isInLogOrder;
+
     /** Finds the current permissions of the credentials that the client has sent. */
     private Supplier<Optional<Caller>> credentials;
 
@@ -48,18 +53,26 @@ final class DoorConnection implements DoorClient {
             AccessControl access,
             SocketAddress address,
             ConnectionLimits limits,
-            int maxCommandBytes) {
+            int maxCommandBytes,
+            Object connection) {
         this.endpoint = endpoint;
         this.access = access;
         this.address = address;
         this.limits = limits;
         this.maxCommandBytes = maxCommandBytes;
         this.credentials = ifKnown(access::withoutCredentials);
-        this.commands = new OrderedCommands(
-                command -> endpoint.executeHere(command, this),
-                endpoint::execute,
-                endpoint.door()
-                        .refuse(Refusal.UNAVAILABLE, "the cluster cannot execute commands now; try again later"));
+        this.connection = connection;
+        this.commands = new OrderedCommands(endpoint, connection);
+    }
+
+    @Override
+    public DoorClient fork() {
+        return new DoorConnection(endpoint, access, address, limits, maxCommandBytes, connection);
+    }
+
+    @Override
+    public void replyInLogOrder() {
+        isInLogOrder = true;
     }
 
     private Supplier<Optional<Caller>> ifKnown(Supplier<Optional<Caller>> caller) {
@@ -148,6 +161,9 @@ final class DoorConnection implements DoorClient {
                     ? refuse(Refusal.NOT_AUTHENTICATED, "the client has no valid access token")
                     : refuse(Refusal.UNAVAILABLE, "the node does not know the permissions yet; try again later");
         }
+        if (endpoint.isTooNew()) {
+            return CompletableFuture.completedFuture(DoorEndpoint.beingUpgraded(endpoint.door()));
+        }
         Admitted sender = admit(caller.get());
         Bytes encoded = command.apply(sender.shown);
         try {
@@ -161,7 +177,7 @@ final class DoorConnection implements DoorClient {
         }
         return encoded.length() > maxCommandBytes
                 ? refuse(Refusal.OVER_LIMIT, "command too large: at most " + maxCommandBytes + " bytes")
-                : commands.submit(encoded, sender.admission);
+                : commands.submit(encoded, sender.admission, isInLogOrder);
     }
 
     private CompletionStage<Bytes> refuse(Refusal refusal, String message) {

@@ -10,21 +10,30 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.FrontDoor;
-import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.net.ConnectionBuffers;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.ReplicatedStore;
+import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.ErrorReason;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A node that does not lead forwards them. The method for this is not part of the public API.
  */
-public final class DoorEndpoint implements BindableService {
+public final class DoorEndpoint implements BindableService, CommandPath {
     /** How the names of the services of all doors begin. */
     public static final String SERVICE_PREFIX = "holdfast.internal.";
 
@@ -44,13 +53,15 @@ public final class DoorEndpoint implements BindableService {
     private final ConnectionBuffers collected = new ConnectionBuffers(MAX_COLLECTED_BYTES);
     private final FrontDoor door;
 
-    /** The request is a list of encoded commands, the response the list of their encoded replies. */
+    /** The request is a list of {@link ForwardedCommands}, the response the list of their outcomes. */
     private final MethodDescriptor<ListValue, ListValue> execute;
 
     private final ReplicatedStore store;
     private final LeaderRouter router;
+    private final ScheduledExecutorService timer;
+    private final LocalReplies localReplies = new LocalReplies();
 
-    public DoorEndpoint(FrontDoor door, ReplicatedStore store, LeaderRouter router) {
+    public DoorEndpoint(FrontDoor door, ReplicatedStore store, LeaderRouter router, ScheduledExecutorService timer) {
         String name = door.name();
         String service = SERVICE_PREFIX + Character.toUpperCase(name.charAt(0)) + name.substring(1) + "Service";
         this.door = door;
@@ -62,9 +73,10 @@ public final class DoorEndpoint implements BindableService {
                 .build();
         this.store = store;
         this.router = router;
+        this.timer = timer;
     }
 
-    /** {@return the door whose commands it executes} */
+    @Override
     public FrontDoor door() {
         return door;
     }
@@ -76,15 +88,56 @@ public final class DoorEndpoint implements BindableService {
                 .build();
     }
 
-    /**
-     * Executes a command if this node leads. The commands of one client are executed in the order of the calls.
-     *
-     * @param command the encoded command
-     * @param client stands for the connection
-     * @return its encoded reply; or a {@link NoAnswerException}
-     */
-    CompletionStage<Bytes> executeHere(Bytes command, Object client) {
-        return store.submit(onKeyspace(command), client).thenApply(answer -> reply(answer.value()));
+    @Override
+    public CompletionStage<Outcome> executeHere(Command.OnKeyspace command, Object client) {
+        return store.submit(command, client).thenApply(Answer::value);
+    }
+
+    @Override
+    public OptionalLong issueTimeNanos() {
+        Answer<Integer> level = store.featureLevel();
+        return Math.max(level.value(), door.keyspace().featureLevel()) >= FeatureLevel.KEYSPACE_REQUEST_IDS
+                ? OptionalLong.of(level.leaseTimeNanos())
+                : OptionalLong.empty();
+    }
+
+    /** {@return whether the leader may not know the door, so that it could not even refuse a command} */
+    boolean isTooNew() {
+        int needed = door.keyspace().featureLevel();
+        return needed > FeatureLevel.KEYSPACES && needed > store.featureLevel().value() && hasCaughtUp();
+    }
+
+    /** {@return the reply to a command that needs a higher feature level} */
+    static Bytes beingUpgraded(FrontDoor door) {
+        return door.refuse(
+                FrontDoor.Refusal.UNAVAILABLE,
+                "the cluster is being upgraded: " + door.protocol()
+                        + " commands work when all nodes have the new version; try again later");
+    }
+
+    @Override
+    public LocalReplies localReplies() {
+        return localReplies;
+    }
+
+    @Override
+    public Runnable after(Duration delay, Runnable action) {
+        try {
+            Future<?> scheduled = timer.schedule(action, delay.toNanos(), TimeUnit.NANOSECONDS);
+            return () -> scheduled.cancel(false);
+        } catch (RejectedExecutionException e) {
+            return () -> {}; // the node has closed the ports of its doors
+        }
+    }
+
+    @Override
+    public long nanoTime() {
+        return System.nanoTime();
+    }
+
+    <T> T readHere(Function<HostedKeyspace, T> query) {
+        return store.readStale(table -> query.apply(table.keyspace(door.keyspace())))
+                .value();
     }
 
     /** {@return whether a command renews or releases a lock, as far as the state of this node shows} */
@@ -101,20 +154,15 @@ public final class DoorEndpoint implements BindableService {
         return store.staleMillis().isPresent();
     }
 
-    /**
-     * Executes commands on the leader.
-     *
-     * @param commands the encoded commands
-     * @return their encoded replies; or a failure, which has one of the reasons of the public API. Unless the reason
-     *     says that there was no effect, each of the commands may have had one
-     */
-    CompletionStage<List<Bytes>> execute(List<Bytes> commands) {
-        CompletableFuture<List<Bytes>> replies = new CompletableFuture<>();
-        route(list(commands), new StreamObserver<>() {
+    @Override
+    public CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> commands) {
+        CompletableFuture<List<Outcome>> replies = new CompletableFuture<>();
+        route(list(commands.stream().map(ForwardedCommands::encode)), new StreamObserver<>() {
             @Override
             public void onNext(ListValue response) {
-                // Earlier versions can quote a name in a reply without encoding it.
-                replies.complete(strings(response).map(Bytes::replacingInvalid).toList());
+                replies.complete(response.getValuesList().stream()
+                        .map(ForwardedCommands::decodeOutcome)
+                        .toList());
             }
 
             @Override
@@ -137,7 +185,9 @@ public final class DoorEndpoint implements BindableService {
 
     private List<Command.OnKeyspace> commands(ListValue request) {
         try {
-            return strings(request).map(it -> onKeyspace(new Bytes(it))).toList();
+            return request.getValuesList().stream()
+                    .map(it -> ForwardedCommands.decodeCommand(door.keyspace().id(), it))
+                    .toList();
         } catch (IllegalArgumentException e) {
             throw ApiException.because(
                     ErrorReason.INVALID_FIELD, "invalid " + door.protocol() + " command: " + e.getMessage());
@@ -168,8 +218,7 @@ public final class DoorEndpoint implements BindableService {
                     account.close();
                     if (failure == null) {
                         return list(IntStream.range(0, outcomes.length())
-                                .mapToObj(i -> reply(outcomes.get(i)))
-                                .toList());
+                                .mapToObj(i -> reply(commands.get(i), outcomes.get(i))));
                     }
                     // The router repeats a request that had no effect. That must be true for each command.
                     for (CompletableFuture<?> answer : answers) {
@@ -189,31 +238,16 @@ public final class DoorEndpoint implements BindableService {
                 && failure.why().isDefinite();
     }
 
-    private Bytes reply(@Nullable Outcome outcome) {
+    private Value reply(Command.OnKeyspace command, @Nullable Outcome outcome) {
         if (outcome == null) {
             throw new NoAnswerException(
                     NoAnswerException.Why.OUTCOME_UNKNOWN,
                     "the replies to forwarded commands have more than " + MAX_COLLECTED_BYTES + " bytes");
         }
-        if (outcome instanceof Outcome.KeyspaceReply reply) {
-            return reply.reply();
-        }
-        if (outcome instanceof Outcome.FeatureLevelTooLow) {
-            return door.refuse(
-                    FrontDoor.Refusal.UNAVAILABLE,
-                    "the cluster is being upgraded: " + door.protocol()
-                            + " commands work when all nodes have the new version; try again later");
-        }
-        throw ResponseMapper.failure(outcome);
+        return ForwardedCommands.encode(door, command, outcome);
     }
 
-    private static ListValue list(List<Bytes> items) {
-        ListValue.Builder list = ListValue.newBuilder();
-        items.forEach(it -> list.addValues(Value.newBuilder().setStringValue(it.latin1())));
-        return list.build();
-    }
-
-    private static Stream<String> strings(ListValue list) {
-        return list.getValuesList().stream().map(Value::getStringValue);
+    private static ListValue list(Stream<Value> values) {
+        return ListValue.newBuilder().addAllValues(values.toList()).build();
     }
 }

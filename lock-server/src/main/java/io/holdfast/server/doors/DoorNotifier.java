@@ -7,8 +7,12 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.door.OpenDoor;
 import io.holdfast.server.health.Trouble;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -30,15 +34,18 @@ public final class DoorNotifier {
 
     private final FrontDoor door;
     private final OpenDoor opened;
+    private final LocalReplies replies;
 
     /** Delivers messages, because subscribers and their patterns must not delay the thread that applies entries. */
     private final ExecutorService publisher;
 
     private final AtomicLong unsentBytes = new AtomicLong();
+    private final AtomicLong undeliveredReplies = new AtomicLong();
     private final AtomicBoolean isOverrun = new AtomicBoolean();
     private final AtomicReference<@Nullable Trouble> failure = new AtomicReference<>();
 
-    DoorNotifier(FrontDoor door, OpenDoor opened) {
+    DoorNotifier(FrontDoor door, OpenDoor opened, LocalReplies replies) {
+        this.replies = replies;
         this.door = door;
         this.opened = opened;
         this.publisher = Executors.newSingleThreadExecutor(Thread.ofPlatform()
@@ -47,25 +54,62 @@ public final class DoorNotifier {
                 .factory());
     }
 
-    /** Passes on the events of a log entry, and the messages that its commands for this door have published. */
+    /** Passes on the events of a log entry, its messages for this door, and the replies that clients wait for. */
     public void onApplied(List<Command> commands, Applied applied) {
         tell(() -> {
+            List<Delivery> deliveries = new ArrayList<>();
+            Deque<Applied.Message> messages = new ArrayDeque<>(applied.messages());
+            addMessages(-1, messages, deliveries);
             for (int i = 0; i < commands.size(); i++) {
                 if (applied.outcomes().get(i) instanceof Outcome.KeyspaceReply reply
-                        && !reply.messages().isEmpty()
                         && commands.get(i) instanceof Command.OnKeyspace command
-                        && command.keyspace().equals(door.keyspace().id())
-                        && opened.hasSubscribers()) {
-                    publishLater(reply.messages());
+                        && command.keyspace().equals(door.keyspace().id())) {
+                    reply.messages().forEach(message -> addMessage(message, deliveries));
+                    addMessages(i, messages, deliveries);
+                    addReply(replies.of(command), reply.reply(), deliveries);
+                } else {
+                    addMessages(i, messages, deliveries);
                 }
+            }
+            if (!deliveries.isEmpty()) {
+                deliverLater(deliveries);
             }
             opened.onEvents(applied.events());
         });
     }
 
+    /** A message, or the reply that a client waits for. */
+    private record Delivery(Bytes content, @Nullable CompletableFuture<Bytes> client) {}
+
+    private void addMessages(int command, Deque<Applied.Message> messages, List<Delivery> deliveries) {
+        while (!messages.isEmpty() && messages.element().command() == command) {
+            Applied.Message message = messages.remove();
+            if (message.keyspace().equals(door.keyspace().id())) {
+                addMessage(message.content(), deliveries);
+            }
+        }
+    }
+
+    /** A reply that is still on its way can start a subscription, which needs all later messages. */
+    private void addMessage(Bytes message, List<Delivery> deliveries) {
+        if (undeliveredReplies.get() > 0 || opened.hasSubscribers()) {
+            deliveries.add(new Delivery(message, null));
+        }
+    }
+
+    private void addReply(LocalReplies.@Nullable Expected waiting, Bytes reply, List<Delivery> deliveries) {
+        if (waiting != null && waiting.isInLogOrder()) {
+            undeliveredReplies.incrementAndGet();
+            deliveries.add(new Delivery(reply, waiting.reply()));
+        } else if (waiting != null) {
+            replies.keep(waiting, reply);
+        }
+    }
+
     /** Reports that the node continues from a snapshot and has skipped log entries. */
     public void onReplaced() {
         tell(opened::onMessagesLost);
+        onPublisher(() -> tell(opened::onMessagesLost)); // includes subscriptions that earlier replies start
     }
 
     /** {@return the first failure of the door, for the health of the node} */
@@ -73,9 +117,10 @@ public final class DoorNotifier {
         return Optional.ofNullable(failure.get());
     }
 
-    private void publishLater(List<Bytes> messages) {
-        long bytes =
-                messages.stream().mapToLong(it -> MESSAGE_BYTES + it.length()).sum();
+    private void deliverLater(List<Delivery> deliveries) {
+        long bytes = deliveries.stream()
+                .mapToLong(it -> MESSAGE_BYTES + it.content.length())
+                .sum();
         if (unsentBytes.get() + bytes > MAX_UNSENT_BYTES) {
             if (!isOverrun.getAndSet(true)) {
                 onPublisher(() -> {
@@ -84,13 +129,27 @@ public final class DoorNotifier {
                 });
                 opened.onMessagesLost();
             }
+            deliveries.forEach(it -> deliver(it, true));
             return;
         }
         unsentBytes.addAndGet(bytes);
         onPublisher(() -> {
-            tell(() -> messages.stream().takeWhile(it -> !isOverrun.get()).forEach(opened::onMessage));
+            deliveries.forEach(it -> tell(() -> deliver(it, isOverrun.get())));
             unsentBytes.addAndGet(-bytes);
         });
+    }
+
+    /** After a lost message, a reply would not be in log order. Its client must treat the outcome as unknown. */
+    private void deliver(Delivery delivery, boolean isLost) {
+        CompletableFuture<Bytes> client = delivery.client;
+        if (client != null) {
+            boolean unused = isLost
+                    ? client.completeExceptionally(new IllegalStateException("the door was too slow for the reply"))
+                    : client.complete(delivery.content);
+            undeliveredReplies.decrementAndGet();
+        } else if (!isLost) {
+            opened.onMessage(delivery.content);
+        }
     }
 
     private void onPublisher(Runnable task) {

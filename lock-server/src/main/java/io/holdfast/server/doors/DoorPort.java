@@ -1,6 +1,9 @@
 package io.holdfast.server.doors;
 
+import io.holdfast.core.keyspace.HostedKeyspace;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.door.ConnectionLimits;
+import io.holdfast.door.DoorCluster;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.DoorSetting;
 import io.holdfast.door.FrontDoor;
@@ -14,6 +17,7 @@ import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.ConnectionBuffers;
 import io.holdfast.server.net.LimitedServerChannel;
 import io.holdfast.server.net.PortCounts;
+import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.tls.NodeCertificates;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -28,7 +32,11 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /** The port of one door: accepts connections within the limits, adds TLS, and passes them to the door. */
 public final class DoorPort implements AutoCloseable {
@@ -47,10 +55,18 @@ public final class DoorPort implements AutoCloseable {
      * @param endpoint executes the commands of the door
      * @throws IOException if a setting of the door cannot be used
      */
-    public DoorPort(DoorEndpoint endpoint, ServerConfig config, DoorSecurity security) throws IOException {
+    public DoorPort(DoorEndpoint endpoint, ServerConfig config, DoorMembers members, DoorSecurity security)
+            throws IOException {
         FrontDoor door = endpoint.door();
-        Settings settings = new Settings(door, config);
-        OpenDoor opened = door.open(settings);
+        threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory(door.name(), true));
+        Services services = new Services(endpoint, config, members.of(door), threads);
+        OpenDoor opened;
+        try {
+            opened = door.open(services);
+        } catch (IOException e) {
+            var unused = threads.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+            throw e;
+        }
         AccessControl access = security.access();
         ClientLimits.Port port = ClientLimits.Port.of(door);
         PortCounts counts = access.limits().counts(port);
@@ -58,8 +74,7 @@ public final class DoorPort implements AutoCloseable {
         Optional<SslContext> tls = security.certificates().map(NodeCertificates::serverContext);
         int maxConnections = config.get(ConfigKeys.maxConnections(door));
         ChannelFactory<ServerChannel> limited = () -> new LimitedServerChannel(maxConnections, port, access.limits());
-        threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory(door.name(), true));
-        notifier = new DoorNotifier(door, opened);
+        notifier = new DoorNotifier(door, opened, endpoint.localReplies());
         server = new ServerBootstrap()
                 .group(threads)
                 .channelFactory(limited)
@@ -72,7 +87,12 @@ public final class DoorPort implements AutoCloseable {
                         opened.serve(
                                 client,
                                 new DoorConnection(
-                                        endpoint, access, client.remoteAddress(), limits, settings.maxCommandBytes()));
+                                        endpoint,
+                                        access,
+                                        client.remoteAddress(),
+                                        limits,
+                                        services.maxCommandBytes(),
+                                        client));
                     }
                 });
     }
@@ -85,10 +105,24 @@ public final class DoorPort implements AutoCloseable {
         }
     }
 
-    private record Settings(FrontDoor door, ServerConfig config) implements DoorContext {
+    private record Services(
+            DoorEndpoint endpoint, ServerConfig config, DoorCluster cluster, ScheduledExecutorService timer)
+            implements DoorContext {
+        @Override
+        public CompletionStage<Bytes> submit(Bytes command) {
+            return endpoint.isTooNew()
+                    ? CompletableFuture.completedFuture(DoorEndpoint.beingUpgraded(endpoint.door()))
+                    : new OrderedCommands(endpoint, new Object()).submit(command, LeaderRouter.OWN_REQUEST, false);
+        }
+
+        @Override
+        public <T> T readHere(Function<HostedKeyspace, T> query) {
+            return endpoint.readHere(query);
+        }
+
         @Override
         public <T> T get(DoorSetting<T> setting) {
-            return config.get(ConfigKeys.of(door, setting));
+            return config.get(ConfigKeys.of(endpoint.door(), setting));
         }
 
         @Override

@@ -1,81 +1,121 @@
 package io.holdfast.server.doors;
 
 import io.grpc.Context;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.RequestId;
+import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.v1.ErrorReason;
+import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Submits the commands of one connection in their order, also if the leader changes. Thread safe.
+ * Submits the commands of one connection in their order and with one effect each, also if the leader changes. Thread
+ * safe.
  *
  * <p>If this node leads, it gets each command at once, so that all commands that a client has sent share a log entry.
  * Otherwise they are sent to the leader, and later ones wait until it has answered. They are then sent together.
  *
- * <p>If the outcome of a command is unknown, no further commands are submitted: the connection is about to be closed.
+ * <p>A command with an unknown outcome is repeated with its request id. If the store has already executed it, the reply
+ * comes from {@link LocalReplies}. If the outcome stays unknown, no further commands are submitted: the connection is
+ * about to be closed.
  */
 final class OrderedCommands {
+    /** How long a command is repeated after its first unknown outcome. Longer than an election takes. */
+    static final Duration RETRY_TIME = Duration.ofSeconds(5);
+
+    static final Duration RETRY_PAUSE = Duration.ofMillis(25);
+
     /** Maximum size of the commands that are sent together, unless one alone is larger. */
     private static final int MAX_BATCH_BYTES = 128 << 10;
 
-    private final Function<Bytes, CompletionStage<Bytes>> thisNode;
-    private final Function<List<Bytes>, CompletionStage<List<Bytes>>> leader;
-    private final Bytes notReady;
+    /** What a forwarded command needs besides its bytes. */
+    private static final int COMMAND_OVERHEAD = 80;
 
-    // Guards the fields below.
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private final CommandPath path;
+    private final Object client;
+
+    // Guards the fields below, and those of each Pending.
     private final ReentrantLock lock = new ReentrantLock();
 
     // The commands that wait until they can be sent to the leader, in their order.
-    private final PriorityQueue<Pending> waiting = new PriorityQueue<>(Comparator.comparingLong(Pending::number));
+    private final PriorityQueue<Pending> waiting = new PriorityQueue<>(Comparator.comparingLong(it -> it.number));
+
+    // A request id has 128 random bits, plus the number of its command.
+    private final RequestId firstId = new RequestId(RANDOM.nextLong(), RANDOM.nextLong());
     private long lastNumber;
     private long lastExecutedHere;
     private int underWayHere;
     private boolean isSending;
     private boolean isBroken;
 
-    private record Pending(long number, Bytes command, Context context, CompletableFuture<Bytes> reply) {}
+    private static final class Pending {
+        final long number;
+        final Bytes command;
+        final Context context;
+        final boolean isInLogOrder;
+        final CompletableFuture<Bytes> reply = new CompletableFuture<>();
+
+        /** Both are set if the command has a request id. */
+        RequestIdentity.@Nullable Identified request;
+
+        @Nullable
+        CompletableFuture<Bytes> localReply;
+
+        boolean mayHaveHadEffect;
+        OptionalLong repeatedSinceNanos = OptionalLong.empty();
+
+        Pending(long number, Bytes command, Context context, boolean isInLogOrder) {
+            this.number = number;
+            this.command = command;
+            this.context = context;
+            this.isInLogOrder = isInLogOrder;
+        }
+    }
 
     /**
      * Creates it for a new connection.
      *
-     * @param thisNode executes an encoded command if this node leads, and returns its encoded reply
-     * @param leader executes encoded commands on the leader, and returns their encoded replies
-     * @param notReady the reply to a command that had no effect
+     * @param client stands for the connection, which takes turns with others under overload
      */
-    OrderedCommands(
-            Function<Bytes, CompletionStage<Bytes>> thisNode,
-            Function<List<Bytes>, CompletionStage<List<Bytes>>> leader,
-            Bytes notReady) {
-        this.thisNode = thisNode;
-        this.leader = leader;
-        this.notReady = notReady;
+    OrderedCommands(CommandPath path, Object client) {
+        this.path = path;
+        this.client = client;
     }
 
     /**
      * Submits a command, see {@link io.holdfast.door.DoorClient#submit}.
      *
      * @param context the context in which it is sent to the leader
+     * @param isInLogOrder see {@link io.holdfast.door.DoorClient#replyInLogOrder}
      */
-    CompletionStage<Bytes> submit(Bytes encoded, Context context) {
+    CompletionStage<Bytes> submit(Bytes encoded, Context context, boolean isInLogOrder) {
         Pending pending;
-        CompletionStage<Bytes> answer = null;
+        CompletionStage<Outcome> answer = null;
         lock.lock();
         try {
-            pending = new Pending(++lastNumber, encoded, context, new CompletableFuture<>());
+            pending = new Pending(++lastNumber, encoded, context, isInLogOrder);
             if (isBroken || isSending || !waiting.isEmpty()) {
                 waiting.add(pending);
             } else {
-                underWayHere++;
-                answer = thisNode.apply(encoded); // with the lock, so that commands stay in their order
+                // With the lock, so that commands stay in their order.
+                answer = path.executeHere(attempt(pending, underWayHere++ > 0), client);
             }
         } finally {
             lock.unlock();
@@ -83,117 +123,195 @@ final class OrderedCommands {
         if (answer == null) {
             sendNext();
         } else {
-            var unused = answer.whenComplete((reply, failure) -> endedHere(pending, reply, failure));
+            var unused = answer.whenComplete((outcome, failure) -> endedHere(pending, outcome, failure));
         }
         return pending.reply;
     }
 
+    /** Called with the lock held. The issue time stays the same once the command may have had an effect. */
+    private Command.OnKeyspace attempt(Pending pending, boolean followsPrevious) {
+        OptionalLong now = pending.mayHaveHadEffect ? OptionalLong.empty() : path.issueTimeNanos();
+        if (now.isPresent()) {
+            RequestId id = new RequestId(firstId.high(), firstId.low() + pending.number);
+            if (pending.request == null) {
+                pending.localReply = path.localReplies().expect(id, pending.isInLogOrder, pending.reply);
+            }
+            pending.request = new RequestIdentity.Identified(id, now.getAsLong());
+        }
+        return new Command.OnKeyspace(
+                path.door().keyspace().id(),
+                pending.command,
+                Optional.ofNullable(pending.request),
+                followsPrevious && pending.request != null);
+    }
+
     /** Replies to a command that this node got. If it does not lead, the command is sent to the leader instead. */
-    private void endedHere(Pending pending, @Nullable Bytes reply, @Nullable Throwable failure) {
-        boolean isForLeader = failure != null && hadNoEffect(failure) && !isOverloaded(failure);
+    private void endedHere(Pending pending, @Nullable Outcome outcome, @Nullable Throwable failure) {
+        Runnable then = () -> {};
         lock.lock();
         try {
             underWayHere--;
-            if (failure == null) {
+            if (outcome instanceof Outcome.KeyspaceReply) {
                 lastExecutedHere = Math.max(lastExecutedHere, pending.number);
-            } else if (isForLeader) {
+            }
+            if (failure != null && hadNoEffect(failure) && reason(failure) != ErrorReason.OVERLOADED) {
                 waiting.add(pending);
-            } else if (!hadNoEffect(failure)) {
-                isBroken = true;
+            } else {
+                then = settle(pending, outcome, failure);
             }
         } finally {
             lock.unlock();
         }
-        if (reply != null) {
-            pending.reply.complete(reply);
-        } else if (!isForLeader) {
-            fail(pending, Objects.requireNonNull(failure));
-        }
+        then.run();
         sendNext();
     }
 
-    private void fail(Pending pending, Throwable failure) {
-        if (hadNoEffect(failure)) {
-            pending.reply.complete(notReady);
-        } else {
-            pending.reply.completeExceptionally(failure);
+    /**
+     * Decides what follows an attempt. Called with the lock held.
+     *
+     * @return replies to the client, if the command is not repeated. It must run without the lock
+     */
+    private Runnable settle(Pending pending, @Nullable Outcome outcome, @Nullable Throwable failure) {
+        if (outcome instanceof Outcome.KeyspaceReply it && !(pending.isInLogOrder && pending.request != null)) {
+            return () -> pending.reply.complete(it.reply());
         }
+        if (outcome instanceof Outcome.KeyspaceReply || outcome instanceof Outcome.AlreadyAnswered) {
+            return () -> awaitLocalReply(pending);
+        }
+        if (outcome instanceof Outcome.FeatureLevelTooLow && !pending.mayHaveHadEffect) {
+            return () -> pending.reply.complete(DoorEndpoint.beingUpgraded(path.door()));
+        }
+        pending.mayHaveHadEffect |= failure != null && !hadNoEffect(failure);
+        boolean isWorthRetry = pending.request != null
+                && (failure == null || (pending.mayHaveHadEffect && reason(failure) != ErrorReason.ACCESS_DENIED));
+        if (isWorthRetry && hasTime(pending)) {
+            waiting.add(pending);
+            return () -> {};
+        }
+        return giveUp(pending, failure);
+    }
+
+    private boolean hasTime(Pending pending) {
+        long now = path.nanoTime();
+        pending.repeatedSinceNanos = OptionalLong.of(pending.repeatedSinceNanos.orElse(now));
+        return now - pending.repeatedSinceNanos.getAsLong() < RETRY_TIME.toNanos();
+    }
+
+    /** Called with the lock held. */
+    private Runnable giveUp(Pending pending, @Nullable Throwable cause) {
+        if (!pending.mayHaveHadEffect) {
+            return () -> pending.reply.complete(path.door()
+                    .refuse(Refusal.UNAVAILABLE, "the cluster cannot execute commands now; try again later"));
+        }
+        isBroken |= !pending.reply.isDone();
+        return () -> pending.reply.completeExceptionally(
+                new IllegalStateException("the outcome of the command is unknown", cause));
+    }
+
+    /** Waits until this node has applied a command that the leader has executed. A snapshot can skip it. */
+    private void awaitLocalReply(Pending pending) {
+        CompletableFuture<Bytes> local = Objects.requireNonNull(pending.localReply);
+        if (!pending.isInLogOrder) {
+            var unused = local.thenAccept(pending.reply::complete);
+        }
+        if (pending.reply.isDone()) {
+            return;
+        }
+        Runnable cancel = path.after(RETRY_TIME, () -> {
+            Runnable fail;
+            lock.lock();
+            try {
+                pending.mayHaveHadEffect = true;
+                fail = giveUp(pending, null);
+            } finally {
+                lock.unlock();
+            }
+            fail.run();
+        });
+        var unused = pending.reply.whenComplete((reply, failure) -> cancel.run());
     }
 
     /** Sends the waiting commands to the leader, unless earlier ones have no answer yet. */
     private void sendNext() {
-        List<Pending> batch = takeBatch();
+        List<Pending> batch = new ArrayList<>();
+        List<Command.OnKeyspace> commands = new ArrayList<>();
+        List<Runnable> refusals = new ArrayList<>();
+        lock.lock();
+        try {
+            if (isSending || underWayHere > 0) {
+                return;
+            }
+            takeBatch(batch, refusals);
+            batch.forEach(pending -> commands.add(attempt(pending, !commands.isEmpty())));
+            isSending = !batch.isEmpty();
+        } finally {
+            lock.unlock();
+        }
+        refusals.forEach(Runnable::run);
         if (batch.isEmpty()) {
             return;
         }
-        var unused = send(batch).whenComplete((replies, failure) -> {
-            lock.lock();
-            try {
-                isSending = false;
-                isBroken |= failure != null && !hadNoEffect(failure);
-            } finally {
-                lock.unlock();
-            }
-            for (int i = 0; i < batch.size(); i++) {
-                if (failure == null) {
-                    batch.get(i).reply.complete(replies.get(i));
-                } else {
-                    fail(batch.get(i), failure);
-                }
-            }
-            sendNext();
-        });
-    }
-
-    private CompletionStage<List<Bytes>> send(List<Pending> batch) {
         Context context = batch.getFirst().context;
         Context before = context.attach();
         try {
-            return leader.apply(batch.stream().map(Pending::command).toList());
+            var unused = path.execute(commands).whenComplete((outcomes, failure) -> ended(batch, outcomes, failure));
         } finally {
             context.detach(before);
         }
     }
 
-    private List<Pending> takeBatch() {
-        List<Pending> batch = new ArrayList<>();
-        List<Pending> tooLate = new ArrayList<>();
-        List<Pending> refused = List.of();
+    private void takeBatch(List<Pending> batch, List<Runnable> refusals) {
+        int bytes = 0;
+        while (!waiting.isEmpty()) {
+            Pending next = waiting.element();
+            bytes += next.command.length() + COMMAND_OVERHEAD;
+            if (!batch.isEmpty()
+                    && (bytes > MAX_BATCH_BYTES
+                            || next.context != batch.getLast().context
+                            || next.number != batch.getLast().number + 1)) {
+                return;
+            }
+            waiting.remove();
+            next.mayHaveHadEffect |= isBroken;
+            // Leadership was lost and won again between two commands, and only the later one was executed.
+            boolean isOvertaken = next.number < lastExecutedHere && !next.mayHaveHadEffect;
+            if (isBroken || isOvertaken) {
+                refusals.add(giveUp(next, null));
+            } else if (!next.reply.isDone()) {
+                batch.add(next);
+            }
+        }
+    }
+
+    private void ended(List<Pending> batch, @Nullable List<Outcome> outcomes, @Nullable Throwable failure) {
+        List<Runnable> replies = new ArrayList<>();
+        boolean isRepeated;
         lock.lock();
         try {
-            if (isSending || underWayHere > 0) {
-                return List.of();
+            int before = waiting.size();
+            for (int i = 0; i < batch.size(); i++) {
+                replies.add(settle(batch.get(i), outcomes == null ? null : outcomes.get(i), failure));
             }
-            if (isBroken) {
-                refused = List.copyOf(waiting);
-                waiting.clear();
-            }
-            int bytes = 0;
-            while (!waiting.isEmpty()
-                    && (batch.isEmpty()
-                            || (bytes + waiting.element().command.length() <= MAX_BATCH_BYTES
-                                    && waiting.element().context == batch.getFirst().context))) {
-                Pending next = waiting.remove();
-                if (next.number < lastExecutedHere) {
-                    tooLate.add(next);
-                } else {
-                    bytes += next.command.length();
-                    batch.add(next);
-                }
-            }
-            isSending = !batch.isEmpty();
+            isRepeated = waiting.size() > before;
         } finally {
             lock.unlock();
         }
-        // Leadership was lost and won again between two commands, and only the later one was executed.
-        tooLate.forEach(it -> it.reply.complete(notReady));
-        refused.forEach(it -> it.reply.completeExceptionally(
-                new IllegalStateException("the outcome of an earlier command is unknown")));
-        return batch;
+        replies.forEach(Runnable::run);
+        if (isRepeated) {
+            var unused = path.after(RETRY_PAUSE, this::continueSending);
+        } else {
+            continueSending();
+        }
     }
 
-    private static boolean isOverloaded(Throwable failure) {
-        return reason(failure) == ErrorReason.OVERLOADED;
+    private void continueSending() {
+        lock.lock();
+        try {
+            isSending = false;
+        } finally {
+            lock.unlock();
+        }
+        sendNext();
     }
 
     private static ErrorReason reason(Throwable failure) {

@@ -1,6 +1,7 @@
 package io.holdfast.server.grpc;
 
 import io.grpc.Attributes;
+import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
@@ -21,6 +22,7 @@ import io.holdfast.server.api.Operations;
 import io.holdfast.server.api.StrictRequests;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.doors.DoorEndpoint;
+import io.holdfast.server.doors.DoorMembers;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.DeferringServerChannel;
 import io.holdfast.server.net.PortCounts;
@@ -107,6 +109,7 @@ public final class GrpcDoor {
     private final PeerForwarder peers;
     private final ApiServices services;
     private final List<DoorEndpoint> doorEndpoints;
+    private final DoorMembers doorMembers;
     private final List<ServerServiceDefinition> localServices;
     private final CallStreams callStreams;
     private final CallMemory callMemory;
@@ -152,11 +155,13 @@ public final class GrpcDoor {
         callMemory = new CallMemory(config.maxCallBytes());
         UnaryOperator<ServerServiceDefinition> guard =
                 service -> ServerInterceptors.intercept(access.secure(service), callMemory);
-        doorEndpoints =
-                doors.stream().map(it -> new DoorEndpoint(it, store, router)).toList();
+        doorEndpoints = doors.stream()
+                .map(it -> new DoorEndpoint(it, store, router, timer))
+                .toList();
+        doorMembers = new DoorMembers(identity.nodeId(), cluster, store, router);
         List<ServerServiceDefinition> secured = Stream.concat(
                         services.definitions().stream(),
-                        doorEndpoints.stream()
+                        Stream.<BindableService>concat(doorEndpoints.stream(), Stream.of(doorMembers))
                                 .map(it -> StrictRequests.parse(it.bindService(), MAX_FORWARDED_BYTES, onTooLarge)))
                 .map(guard)
                 .toList();
@@ -223,6 +228,11 @@ public final class GrpcDoor {
      */
     public void open() throws IOException {
         server.start();
+    }
+
+    /** {@return what knows the doors of all members} */
+    public DoorMembers doorMembers() {
+        return doorMembers;
     }
 
     /** {@return what executes the commands of each door} */

@@ -208,6 +208,7 @@ public final class Node implements AutoCloseable {
             throw new StartException(config.file() + ": cannot listen for clients on "
                     + config.get(ConfigKeys.BIND_CLIENT) + ": " + root(e));
         }
+        door.doorMembers().start(config, () -> !isStopping.get() && isUpToDate());
         for (DoorEndpoint endpoint : door.doorEndpoints()) {
             openDoor(endpoint);
         }
@@ -309,7 +310,7 @@ public final class Node implements AutoCloseable {
             return;
         }
         try {
-            DoorPort port = new DoorPort(endpoint, config, security);
+            DoorPort port = new DoorPort(endpoint, config, door.doorMembers(), security);
             doorPorts.add(port);
             port.listen(listen.get());
         } catch (IOException e) {
@@ -400,15 +401,22 @@ public final class Node implements AutoCloseable {
         warnOfHeap();
         cluster.freshness().poll();
         security.access().recheckStreams();
-        OptionalLong silence = cluster.freshness().silenceMillis();
-        boolean isUpToDate = silence.isPresent() && silence.getAsLong() <= HealthRule.MAX_AGE.toMillis();
-        watchers.outOfTouch(isUpToDate ? Optional.empty() : Optional.of("this node has lost contact with the cluster"));
+        watchers.outOfTouch(
+                isUpToDate() ? Optional.empty() : Optional.of("this node has lost contact with the cluster"));
+        if (!doorPorts.isEmpty()) {
+            door.doorMembers().poll();
+        }
         door.setServing(health(started).isServing());
         Cluster.View view = cluster.view();
         if (view.leaderId().isPresent() && !view.leaderId().equals(lastLeader)) {
             lastLeader = view.leaderId();
             view.leader().ifPresent(door::followLeader);
         }
+    }
+
+    private boolean isUpToDate() {
+        OptionalLong silence = cluster.freshness().silenceMillis();
+        return silence.isPresent() && silence.getAsLong() <= HealthRule.MAX_AGE.toMillis();
     }
 
     private void warnOfHeap() {

@@ -162,6 +162,12 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     }
 
     @Override
+    public Answer<Integer> featureLevel() {
+        Level now = level;
+        return new Answer<>(now.value, now.appliedIndex, now.leaseTimeNanos);
+    }
+
+    @Override
     public OptionalLong staleMillis() {
         return replica.ageMillis();
     }

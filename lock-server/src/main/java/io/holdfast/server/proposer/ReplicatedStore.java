@@ -63,6 +63,11 @@ public interface ReplicatedStore {
      */
     <T> Answer<T> readStale(Function<LockTable, T> query);
 
+    /** {@return the feature level in the state of this node} Unlike {@link #readStale}, it need not wait. */
+    default Answer<Integer> featureLevel() {
+        return readStale(LockTable::featureLevel);
+    }
+
     /**
      * Returns the maximum age of the state that a later call of {@link #readStale} sees.
      *

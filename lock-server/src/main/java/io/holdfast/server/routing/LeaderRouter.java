@@ -9,6 +9,8 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.server.access.Admission;
+import io.holdfast.server.access.Caller;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.proposer.ReplicatedStore;
@@ -45,6 +47,9 @@ public final class LeaderRouter {
 
     /** Time between two attempts. An election takes some hundred milliseconds. */
     private static final Duration RETRY_PAUSE = Duration.ofMillis(25);
+
+    /** The context of a request that has no client. */
+    public static final Context OWN_REQUEST = Context.ROOT.withValue(Admission.CURRENT, () -> Caller.NODE);
 
     private static final int MAX_WAITING = 10_000;
 
@@ -164,6 +169,12 @@ public final class LeaderRouter {
             return CompletableFuture.failedFuture(
                     ApiException.because(ErrorReason.OVERLOADED, "too many reads are waiting; try again later"));
         }
+    }
+
+    /** Sends a request of this node itself to another member, whether that leads or not. */
+    public <Q, A> CompletionStage<A> ask(
+            Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+        return peers.forward(member, method, request, timeout, peers.access().confirm(OWN_REQUEST));
     }
 
     /** Answers a call with a result of this node. */

@@ -11,6 +11,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
@@ -49,11 +50,13 @@ class DoorEndpointTest {
                 .door
                 .doorEndpoints()
                 .getFirst()
-                .execute(commands.stream().map(ReplicatedKeyspace::encode).toList())
+                .execute(commands.stream()
+                        .map(it -> new Command.OnKeyspace("redis", ReplicatedKeyspace.encode(it)))
+                        .toList())
                 .toCompletableFuture()
                 .join()
                 .stream()
-                .map(ReplicatedKeyspace::decodeReply)
+                .map(it -> ReplicatedKeyspace.decodeReply(((Outcome.KeyspaceReply) it).reply()))
                 .toList();
     }
 

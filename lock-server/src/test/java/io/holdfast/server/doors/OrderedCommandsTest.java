@@ -3,159 +3,332 @@ package io.holdfast.server.doors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Context;
+import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.Limits;
+import io.holdfast.core.model.Position;
+import io.holdfast.door.FrontDoor;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
+import io.holdfast.redis.server.RedisDoor;
 import io.holdfast.redis.value.RedisReply;
 import io.holdfast.server.error.ApiException;
-import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.v1.ErrorReason;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/** One connection sends commands to a real lock table. The test decides what happens to each call. */
 class OrderedCommandsTest {
-    private final List<List<Bytes>> sent = new ArrayList<>();
-    private CompletableFuture<List<Bytes>> answer = new CompletableFuture<>();
-
-    // The commands that this node got while it was the leader.
-    private final List<Bytes> executed = new ArrayList<>();
-    private final List<CompletableFuture<Bytes>> answersHere = new ArrayList<>();
-    private boolean isLeader;
-
-    private final OrderedCommands commands = new OrderedCommands(this::executeHere, this::send, new Bytes("-LOADING"));
-
-    private static NoAnswerException notLeader() {
-        return new NoAnswerException(NoAnswerException.Why.NOT_LEADER, "test");
-    }
-
-    private CompletableFuture<Bytes> executeHere(Bytes command) {
-        if (!isLeader) {
-            return CompletableFuture.failedFuture(notLeader());
-        }
-        executed.add(command);
-        answersHere.add(new CompletableFuture<>());
-        return answersHere.getLast();
-    }
-
-    private CompletableFuture<List<Bytes>> send(List<Bytes> batch) {
-        sent.add(batch);
-        answer = new CompletableFuture<>();
-        return answer;
-    }
-
-    private CompletableFuture<RedisReply> submit(String... command) {
-        return commands.submit(encoded(command), Context.ROOT)
-                .thenApply(ReplicatedKeyspace::decodeReply)
-                .toCompletableFuture();
-    }
-
-    private static Bytes encoded(String... command) {
-        return ReplicatedKeyspace.encode(List.of(command));
-    }
+    private final RuntimeException unknown = ApiException.because(ErrorReason.OUTCOME_UNKNOWN, "test");
+    private final RuntimeException noLeader = ApiException.because(ErrorReason.NO_LEADER, "test");
 
     @Test
     void later_commands_wait_and_are_sent_together() {
-        CompletableFuture<RedisReply> first = submit("GET", "a");
-        CompletableFuture<RedisReply> second = submit("GET", "b");
-        CompletableFuture<RedisReply> third = submit("GET", "c");
-        assertThat(sent).containsExactly(List.of(encoded("GET", "a")));
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        List<CompletableFuture<RedisReply>> replies = List.of(path.increment(), path.increment(), path.increment());
 
-        answer.complete(List.of(new Bytes("$1")));
+        assertThat(path.next().answer().commands).hasSize(1);
+        assertThat(path.next().answer().commands).hasSize(2);
 
-        assertThat(first).isCompletedWithValue(new RedisReply.Bulk("1"));
-        assertThat(sent).hasSize(2);
-        assertThat(sent.get(1)).containsExactly(encoded("GET", "b"), encoded("GET", "c"));
-        answer.complete(List.of(new Bytes("$2"), new Bytes("$3")));
-        assertThat(second).isCompletedWithValue(new RedisReply.Bulk("2"));
-        assertThat(third).isCompletedWithValue(new RedisReply.Bulk("3"));
-        var unused = submit("GET", "d");
-        assertThat(sent).hasSize(3);
+        assertThat(numbers(replies)).containsExactly(1L, 2L, 3L);
+        assertThat(path.calls).isEmpty();
     }
 
     @Test
     void a_leader_gets_each_command_at_once() {
-        isLeader = true;
-        CompletableFuture<RedisReply> first = submit("GET", "a");
-        CompletableFuture<RedisReply> second = submit("GET", "b");
-        assertThat(executed).containsExactly(encoded("GET", "a"), encoded("GET", "b"));
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        path.isLeader = true;
+        List<CompletableFuture<RedisReply>> replies = List.of(path.increment(), path.increment());
 
-        answersHere.get(0).complete(new Bytes("$1"));
-        answersHere.get(1).complete(new Bytes("$2"));
+        assertThat(path.calls).hasSize(2);
+        path.next().answer();
+        path.next().answer();
 
-        assertThat(first).isCompletedWithValue(new RedisReply.Bulk("1"));
-        assertThat(second).isCompletedWithValue(new RedisReply.Bulk("2"));
-        assertThat(sent).isEmpty();
+        assertThat(numbers(replies)).containsExactly(1L, 2L);
     }
 
     @Test
-    void commands_that_a_former_leader_did_not_execute_are_sent_in_their_order() {
-        isLeader = true;
-        List<CompletableFuture<RedisReply>> replies =
-                List.of(submit("INCR", "a"), submit("INCR", "b"), submit("INCR", "c"));
-        isLeader = false;
-        answersHere.get(2).completeExceptionally(notLeader());
-        answersHere.get(1).completeExceptionally(notLeader());
-        assertThat(sent).isEmpty();
-        answersHere.get(0).complete(new Bytes(":1"));
+    void a_command_whose_reply_was_lost_has_one_effect_and_gets_the_reply_of_this_node() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        CompletableFuture<RedisReply> first = path.increment();
+        CompletableFuture<RedisReply> second = path.increment();
 
-        assertThat(sent).containsExactly(List.of(encoded("INCR", "b"), encoded("INCR", "c")));
-        answer.complete(List.of(new Bytes(":2"), new Bytes(":3")));
-        assertThat(replies.stream().map(CompletableFuture::join))
-                .containsExactly(new RedisReply.Int(1), new RedisReply.Int(2), new RedisReply.Int(3));
+        path.next().apply().fail(unknown);
+        path.pass(OrderedCommands.RETRY_PAUSE);
+        path.next().answer();
+
+        assertThat(second).isCompletedWithValue(new RedisReply.Int(2));
+        assertThat(first).as("this node has not applied it yet").isNotDone();
+        path.catchUp();
+        assertThat(first).isCompletedWithValue(new RedisReply.Int(1));
     }
 
     @Test
-    void a_command_is_not_executed_after_a_later_one() {
-        isLeader = true;
-        CompletableFuture<RedisReply> first = submit("INCR", "a");
-        CompletableFuture<RedisReply> second = submit("INCR", "a");
+    void the_outcome_stays_unknown_if_this_node_skips_the_entry_or_no_leader_answers() {
+        for (boolean hasLeader : new boolean[] {true, false}) {
+            FakePath path = new FakePath(FeatureLevel.NEWEST);
+            CompletableFuture<RedisReply> reply = path.increment();
+            path.next().apply().fail(unknown);
+            path.pass(OrderedCommands.RETRY_TIME);
 
-        answersHere.get(1).complete(new Bytes(":1"));
-        answersHere.get(0).completeExceptionally(notLeader());
+            if (hasLeader) {
+                path.next().answer();
+                path.pass(OrderedCommands.RETRY_TIME);
+            } else {
+                path.next().fail(noLeader);
+            }
 
-        assertThat(second).isCompletedWithValue(new RedisReply.Int(1));
-        assertThat(first.join().toString()).contains("LOADING");
-        assertThat(sent).isEmpty();
+            assertThat(reply).isCompletedExceptionally();
+            assertThat(path.increment()).isCompletedExceptionally();
+            assertThat(path.calls).isEmpty();
+        }
     }
 
     @Test
-    void a_leader_gets_nothing_after_a_command_with_an_unknown_outcome() {
-        isLeader = true;
-        CompletableFuture<RedisReply> first = submit("INCR", "a");
-        CompletableFuture<RedisReply> second = submit("INCR", "a");
+    void a_command_is_not_repeated_after_the_permissions_of_its_client_have_changed() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        CompletableFuture<RedisReply> reply = path.increment();
+        path.next().fail(unknown);
+        path.pass(OrderedCommands.RETRY_PAUSE);
 
-        answersHere.get(1).completeExceptionally(notLeader());
-        answersHere.get(0).completeExceptionally(ApiException.because(ErrorReason.OUTCOME_UNKNOWN, "test"));
+        path.next().fail(ApiException.because(ErrorReason.ACCESS_DENIED, "test"));
 
-        assertThat(first).isCompletedExceptionally();
-        assertThat(second).isCompletedExceptionally();
-        assertThat(submit("INCR", "a")).isCompletedExceptionally();
-        assertThat(executed).hasSize(2);
-        assertThat(sent).isEmpty();
-    }
-
-    @Test
-    void nothing_is_executed_after_a_command_with_an_unknown_outcome() {
-        CompletableFuture<RedisReply> first = submit("INCR", "a");
-        CompletableFuture<RedisReply> second = submit("INCR", "a");
-
-        answer.completeExceptionally(ApiException.because(ErrorReason.OUTCOME_UNKNOWN, "test"));
-
-        assertThat(first).isCompletedExceptionally();
-        assertThat(second).isCompletedExceptionally();
-        assertThat(submit("INCR", "a")).isCompletedExceptionally();
-        assertThat(sent).hasSize(1);
+        assertThat(reply).isCompletedExceptionally();
     }
 
     @Test
     void a_command_without_effect_gets_an_error_that_clients_retry() {
-        CompletableFuture<RedisReply> first = submit("GET", "a");
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        CompletableFuture<RedisReply> first = path.increment();
 
-        answer.completeExceptionally(ApiException.because(ErrorReason.NO_LEADER, "test"));
+        path.next().fail(noLeader);
 
-        assertThat(first.join().toString()).contains("LOADING");
-        var unused = submit("GET", "a");
-        assertThat(sent).hasSize(2);
+        assertThat(first.getNow(RedisReply.OK).toString()).contains("LOADING");
+        CompletableFuture<RedisReply> second = path.increment();
+        path.next().answer();
+        assertThat(second).isCompletedWithValue(new RedisReply.Int(1));
+    }
+
+    @Test
+    void beside_older_nodes_nothing_is_executed_after_a_command_with_an_unknown_outcome() {
+        FakePath path = new FakePath(FeatureLevel.KEYSPACE_REQUEST_IDS - 1);
+        CompletableFuture<RedisReply> first = path.increment();
+        CompletableFuture<RedisReply> second = path.increment();
+
+        path.next().fail(unknown);
+
+        assertThat(first).isCompletedExceptionally();
+        assertThat(second).isCompletedExceptionally();
+        assertThat(path.increment()).isCompletedExceptionally();
+        assertThat(path.calls).isEmpty();
+    }
+
+    @Test
+    void beside_older_nodes_a_command_is_not_executed_after_a_later_one() {
+        FakePath path = new FakePath(FeatureLevel.KEYSPACE_REQUEST_IDS - 1);
+        path.isLeader = true;
+        CompletableFuture<RedisReply> first = path.increment();
+        CompletableFuture<RedisReply> second = path.increment();
+        Call lost = path.next();
+
+        path.next().answer();
+        lost.fail(noLeader);
+
+        assertThat(second).isCompletedWithValue(new RedisReply.Int(1));
+        assertThat(first.getNow(RedisReply.OK).toString()).contains("LOADING");
+        assertThat(path.calls).isEmpty();
+    }
+
+    /** Calls are lost before or after their entry, arrive late, and overtake each other; leadership comes and goes. */
+    @Test
+    void whatever_happens_to_the_calls_the_answered_commands_ran_once_and_in_their_order() {
+        long answered = 0;
+        for (int seed = 0; seed < 300; seed++) {
+            Random random = new Random(seed);
+            FakePath path = new FakePath(FeatureLevel.NEWEST);
+            List<CompletableFuture<RedisReply>> replies = new ArrayList<>();
+            List<Call> late = new ArrayList<>();
+            for (int step = 0; step < 100 || !path.calls.isEmpty() || !path.timers.isEmpty(); step++) {
+                int kind = random.nextInt(step < 100 ? 10 : 3);
+                if (kind == 0) {
+                    path.catchUp();
+                    path.pass(OrderedCommands.RETRY_PAUSE);
+                } else if (kind >= 8) {
+                    replies.add(path.increment());
+                } else if (kind == 7) {
+                    path.isLeader = random.nextBoolean();
+                } else if (kind == 6 && !late.isEmpty()) {
+                    late.remove(random.nextInt(late.size())).apply();
+                } else if (!path.calls.isEmpty()) {
+                    Call call = path.calls.remove(random.nextInt(path.calls.size()));
+                    switch (kind) {
+                        case 3 -> call.apply().fail(unknown);
+                        case 4 -> call.fail(noLeader);
+                        case 5 -> late.add(call.fail(unknown));
+                        default -> call.answer();
+                    }
+                }
+            }
+            assertThat(replies).as("seed %d", seed).allMatch(it -> it.isDone() && !it.isCompletedExceptionally());
+            List<Long> numbers = numbers(replies);
+            assertThat(numbers)
+                    .as("seed %d", seed)
+                    .isEqualTo(IntStream.rangeClosed(1, numbers.size())
+                            .mapToObj(i -> (long) i)
+                            .toList());
+            answered += numbers.size();
+        }
+        assertThat(answered).isGreaterThan(3_000);
+    }
+
+    /** {@return the results of the commands that were not refused} */
+    private static List<Long> numbers(List<CompletableFuture<RedisReply>> replies) {
+        return replies.stream()
+                .map(it -> it.getNow(RedisReply.OK))
+                .filter(it -> !(it instanceof RedisReply.ErrorReply))
+                .map(it -> ((RedisReply.Int) it).value())
+                .toList();
+    }
+
+    private static final class Call {
+        final FakePath path;
+        final List<Command.OnKeyspace> commands;
+        final CompletableFuture<List<Outcome>> result = new CompletableFuture<>();
+        List<Outcome> outcomes = List.of();
+
+        Call(FakePath path, List<Command.OnKeyspace> commands) {
+            this.path = path;
+            this.commands = commands.stream()
+                    .map(it -> ForwardedCommands.decodeCommand("redis", ForwardedCommands.encode(it)))
+                    .toList();
+            path.calls.add(this);
+        }
+
+        Call apply() {
+            List<Outcome> applied = path.apply(List.copyOf(commands));
+            outcomes = IntStream.range(0, applied.size())
+                    .mapToObj(i -> ForwardedCommands.decodeOutcome(
+                            ForwardedCommands.encode(path.door(), commands.get(i), applied.get(i))))
+                    .toList();
+            for (int i = 0; i < applied.size(); i++) {
+                Command.OnKeyspace command = commands.get(i);
+                if (applied.get(i) instanceof Outcome.KeyspaceReply it) {
+                    path.notAppliedHere.add(() -> path.keep(command, it.reply()));
+                }
+            }
+            return this;
+        }
+
+        Call answer() {
+            result.complete(apply().outcomes);
+            return this;
+        }
+
+        Call fail(RuntimeException failure) {
+            result.completeExceptionally(failure);
+            return this;
+        }
+    }
+
+    private record Timer(long atNanos, Runnable action) {}
+
+    private static final class FakePath implements CommandPath {
+        final LockTable table = new LockTable(Limits.DEFAULT, List.of(ReplicatedKeyspace.TYPE));
+        final LocalReplies localReplies = new LocalReplies();
+        final OrderedCommands commands = new OrderedCommands(this, this);
+        final List<Call> calls = new ArrayList<>();
+        final List<Runnable> notAppliedHere = new ArrayList<>();
+        final List<Timer> timers = new ArrayList<>();
+        boolean isLeader;
+        long nanos;
+
+        FakePath(int level) {
+            apply(List.of(new Command.RaiseFeatureLevel(level)));
+        }
+
+        List<Outcome> apply(List<Command> entry) {
+            return table.apply(new Position(table.appliedIndex() + 1, nanos), entry)
+                    .outcomes();
+        }
+
+        CompletableFuture<RedisReply> increment() {
+            return commands.submit(ReplicatedKeyspace.encode(List.of("INCR", "a")), Context.ROOT, false)
+                    .thenApply(ReplicatedKeyspace::decodeReply)
+                    .toCompletableFuture();
+        }
+
+        Call next() {
+            return calls.removeFirst();
+        }
+
+        void keep(Command.OnKeyspace command, Bytes reply) {
+            LocalReplies.Expected waiting = localReplies.of(command);
+            if (waiting != null) {
+                localReplies.keep(waiting, reply);
+            }
+        }
+
+        void catchUp() {
+            while (!notAppliedHere.isEmpty()) {
+                notAppliedHere.removeFirst().run();
+            }
+        }
+
+        void pass(Duration time) {
+            nanos += time.toNanos();
+            List<Timer> due = timers.stream().filter(it -> it.atNanos <= nanos).toList();
+            timers.removeAll(due);
+            due.forEach(it -> it.action.run());
+        }
+
+        @Override
+        public FrontDoor door() {
+            return new RedisDoor();
+        }
+
+        @Override
+        public OptionalLong issueTimeNanos() {
+            return table.featureLevel() < FeatureLevel.KEYSPACE_REQUEST_IDS
+                    ? OptionalLong.empty()
+                    : OptionalLong.of(table.clockNanos());
+        }
+
+        @Override
+        public CompletionStage<Outcome> executeHere(Command.OnKeyspace command, Object client) {
+            return isLeader
+                    ? execute(List.of(command)).thenApply(List::getFirst)
+                    : CompletableFuture.failedFuture(ApiException.because(ErrorReason.NO_LEADER, "test"));
+        }
+
+        @Override
+        public CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> batch) {
+            return new Call(this, batch).result;
+        }
+
+        @Override
+        public LocalReplies localReplies() {
+            return localReplies;
+        }
+
+        @Override
+        public Runnable after(Duration delay, Runnable action) {
+            Timer timer = new Timer(nanos + delay.toNanos(), action);
+            timers.add(timer);
+            return () -> timers.remove(timer);
+        }
+
+        @Override
+        public long nanoTime() {
+            return nanos;
+        }
     }
 }

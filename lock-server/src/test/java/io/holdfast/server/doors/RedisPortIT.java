@@ -147,7 +147,8 @@ class RedisPortIT {
         PermissionCases.create(node, access);
         HostPort address = HostPort.parse(TestNode.freeAddress()).orElseThrow();
         ServerConfig config = TestNode.config(folder, "n1", folder.resolve("data"));
-        DoorPort door = new DoorPort(node.door.doorEndpoints().getFirst(), config, DoorSecurity.plain(access));
+        DoorPort door = new DoorPort(
+                node.door.doorEndpoints().getFirst(), config, node.door.doorMembers(), DoorSecurity.plain(access));
         opened.add(door);
         door.listen(address);
         port = address.port();

@@ -84,10 +84,7 @@ final class CommandCodec {
             case Command.HandOff it -> out.setHandOff(handOff(it));
             case Command.Revoke it -> out.setRevoke(revoke(it));
             case Command.SetLimit it -> out.setSetLimit(setLimit(it));
-            case Command.OnKeyspace it ->
-                out.setOnKeyspace(OnKeyspaceRecord.newBuilder()
-                        .setKeyspace(it.keyspace())
-                        .setCommand(bytes(it.command().latin1())));
+            case Command.OnKeyspace it -> out.setOnKeyspace(onKeyspace(it));
         }
         return out.build();
     }
@@ -389,8 +386,21 @@ final class CommandCodec {
         return new Command.SetLimit(limit(set.getLimit()), set.getMost(), identified(set.getRequest()));
     }
 
+    private static OnKeyspaceRecord.Builder onKeyspace(Command.OnKeyspace on) {
+        OnKeyspaceRecord.Builder out = OnKeyspaceRecord.newBuilder()
+                .setKeyspace(on.keyspace())
+                .setCommand(bytes(on.command().latin1()))
+                .setFollowsPrevious(on.followsPrevious());
+        on.request().ifPresent(request -> out.setRequest(identified(request)));
+        return out;
+    }
+
     private static Command onKeyspace(OnKeyspaceRecord on) {
-        return new Command.OnKeyspace(on.getKeyspace(), new Bytes(bytes(on.getCommand())));
+        return new Command.OnKeyspace(
+                on.getKeyspace(),
+                new Bytes(bytes(on.getCommand())),
+                on.hasRequest() ? Optional.of(identified(on.getRequest())) : Optional.empty(),
+                on.getFollowsPrevious());
     }
 
     private static OwnerRecord owner(LeaseOwner owner) {

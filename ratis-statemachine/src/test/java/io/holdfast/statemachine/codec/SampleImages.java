@@ -356,7 +356,8 @@ final class SampleImages {
                     NO_SUCH_TARGET,
                     TARGET_BUSY,
                     DEADLOCK,
-                    LIMIT_SET -> 0;
+                    LIMIT_SET,
+                    EXECUTED -> 0;
         };
     }
 
