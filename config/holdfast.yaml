@@ -247,3 +247,7 @@ redis:
   # can send an access token instead, if there are any.
   # Default: none. Allowed: a file, or none.
   password-file: none
+  # The name for which Sentinel clients ask; the same on all nodes. With none, the node answers neither as a Sentinel
+  # nor as a Redis Cluster, so that clients stay at the address that they were given.
+  # Default: mymaster. Allowed: 1 to 64 letters, digits, dots, hyphens or underscores.
+  master-name: mymaster

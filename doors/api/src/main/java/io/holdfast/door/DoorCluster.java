@@ -16,6 +16,9 @@ public interface DoorCluster {
     /** {@return the id of this node} */
     String nodeId();
 
+    /** {@return the number of members} */
+    int size();
+
     /** {@return the current Raft term} */
     long term();
 

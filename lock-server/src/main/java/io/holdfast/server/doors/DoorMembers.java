@@ -228,6 +228,11 @@ public final class DoorMembers implements BindableService {
         }
 
         @Override
+        public int size() {
+            return cluster.view().members().size();
+        }
+
+        @Override
         public long term() {
             return cluster.view().term();
         }

@@ -350,7 +350,9 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
 
     private void runNow(String command, List<String> words, boolean subscribed) {
         switch (command) {
+            case "wait" -> awaitCopies(words);
             case "ping" -> {
+                ServerCommands.requireServing(commands.replication());
                 boolean asMessage = subscribed && version == 2;
                 String text = words.size() < 2 ? "" : words.get(1);
                 if (asMessage) {
@@ -383,6 +385,27 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         }
     }
 
+    /** Answers {@code WAIT}. Later commands of the connection wait meanwhile. */
+    private void awaitCopies(List<String> words) {
+        long wanted = RedisNumbers.integerArgument(words.get(1));
+        long timeoutMillis = RedisNumbers.integer(words.get(2))
+                .orElseThrow(() -> new CommandException("ERR timeout is not an integer or out of range"));
+        if (timeoutMillis < 0) {
+            throw new CommandException("ERR timeout is negative");
+        }
+        PendingReply result = replies.reserve();
+        blocked = true;
+        var unused = commands.replication()
+                .awaitCopies(wanted, timeoutMillis, context().channel()::isActive)
+                .thenAcceptAsync(
+                        copies -> {
+                            result.set(new RedisReply.Int(copies));
+                            blocked = false;
+                            advance();
+                        },
+                        context().executor());
+    }
+
     /** Answers a command that needs no keys. */
     private RedisReply answer(String command, List<String> words) {
         return switch (command) {
@@ -397,7 +420,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
                 unwatch();
                 yield RedisReply.OK;
             }
-            default -> ServerCommands.run(command, words);
+            default -> ServerCommands.run(command, words, commands.replication());
         };
     }
 

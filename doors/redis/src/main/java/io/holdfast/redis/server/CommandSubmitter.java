@@ -1,5 +1,6 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.redis.failover.Replication;
 import io.holdfast.redis.value.RedisReply;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -59,6 +60,11 @@ public interface CommandSubmitter {
      */
     default Login login(String user, String password) {
         return Login.NOT_NEEDED;
+    }
+
+    /** {@return what the client learns about the other nodes} */
+    default Replication replication() {
+        return Replication.NONE;
     }
 
     /** Forgets the credentials of the client. */

@@ -6,6 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
+import io.holdfast.redis.failover.NodeReplication;
+import io.holdfast.redis.failover.Replication;
 import io.holdfast.redis.keyspace.HolderCommands;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
@@ -25,9 +27,11 @@ final class RedisClient implements CommandSubmitter {
     /** A client that sends it can use all keys. If there is one, each client must authenticate. */
     private final Optional<String> password;
 
+    private final NodeReplication replication;
     private boolean hasLoggedIn;
 
-    RedisClient(DoorClient node, Optional<String> password) {
+    RedisClient(DoorClient node, Optional<String> password, NodeReplication replication) {
+        this.replication = replication;
         this.node = node;
         this.password = password;
     }
@@ -72,8 +76,15 @@ final class RedisClient implements CommandSubmitter {
 
     @Override
     public boolean canSubscribe(String channel) {
-        return caller().filter(it -> it.isAdministrator() || ReplicatedKeyspace.canSubscribe(channel, it.readable()))
+        return caller().filter(it -> replication.offers(channel)
+                        || it.isAdministrator()
+                        || ReplicatedKeyspace.canSubscribe(channel, it.readable()))
                 .isPresent();
+    }
+
+    @Override
+    public Replication replication() {
+        return replication;
     }
 
     @Override
@@ -87,16 +98,18 @@ final class RedisClient implements CommandSubmitter {
         if (caller.isEmpty()) {
             return CompletableFuture.completedFuture(NOT_AUTHENTICATED); // the token was removed since AUTH
         }
-        return node.submit(it -> encode(command, it), HolderCommands.renewsOrReleases(command))
-                .thenApply(encoded -> {
-                    RedisReply reply = ReplicatedKeyspace.decodeReply(encoded);
-                    if (!isUnrestricted(caller.get())
-                            && reply instanceof RedisReply.ErrorReply error
-                            && error.text().startsWith("NOPERM")) {
-                        node.auditRefusal(caller, command.getFirst(), Map.of("message", error.text()));
-                    }
-                    return reply;
-                });
+        CompletionStage<Bytes> submitted =
+                node.submit(it -> encode(command, it), HolderCommands.renewsOrReleases(command));
+        replication.submitted(submitted);
+        return submitted.thenApply(encoded -> {
+            RedisReply reply = ReplicatedKeyspace.decodeReply(encoded);
+            if (!isUnrestricted(caller.get())
+                    && reply instanceof RedisReply.ErrorReply error
+                    && error.text().startsWith("NOPERM")) {
+                node.auditRefusal(caller, command.getFirst(), Map.of("message", error.text()));
+            }
+            return reply;
+        });
     }
 
     private static Bytes encode(List<String> command, DoorCaller caller) {

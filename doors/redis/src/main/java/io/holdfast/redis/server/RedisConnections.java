@@ -4,7 +4,10 @@ import io.holdfast.core.command.Event;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorClient;
+import io.holdfast.door.DoorContext;
 import io.holdfast.door.OpenDoor;
+import io.holdfast.redis.failover.NodeReplication;
+import io.holdfast.redis.failover.Sentinel;
 import io.holdfast.redis.keyspace.Keyspace.PublishedMessage;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.netty.channel.Channel;
@@ -13,24 +16,45 @@ import io.netty.handler.codec.redis.FixedRedisMessagePool;
 import io.netty.handler.codec.redis.RedisDecoder;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /** Serves the Redis clients of one node, and tells them about published messages and released locks. */
 final class RedisConnections implements OpenDoor {
     /** A connection stops reading above the second number of bytes that wait to be sent, until the first is reached. */
     private static final WriteBufferWaterMark OUTPUT = new WriteBufferWaterMark(256 << 10, 4 << 20);
 
+    private static final long SENTINEL_MILLIS = 200;
+
     private final Subscriptions subscriptions = new Subscriptions();
     private final int maxRequestBytes;
     private final Optional<String> password;
 
-    RedisConnections(int maxRequestBytes, Optional<String> password) {
+    private final DoorContext node;
+    private final Optional<Sentinel> sentinel;
+
+    RedisConnections(int maxRequestBytes, Optional<String> password, DoorContext node, Optional<Sentinel> sentinel) {
+        this.node = node;
+        this.sentinel = sentinel;
+        sentinel.ifPresent(it -> {
+            var unused = node.timer()
+                    .scheduleWithFixedDelay(
+                            () -> it.poll(subscriptions::publish),
+                            SENTINEL_MILLIS,
+                            SENTINEL_MILLIS,
+                            TimeUnit.MILLISECONDS);
+        });
         this.maxRequestBytes = maxRequestBytes;
         this.password = password;
     }
 
     @Override
     public void serve(Channel channel, DoorClient client) {
-        addHandlers(channel, maxRequestBytes, client.limits(), new RedisClient(client, password), subscriptions);
+        addHandlers(
+                channel,
+                maxRequestBytes,
+                client.limits(),
+                new RedisClient(client, password, new NodeReplication(node.cluster(), node.timer(), sentinel)),
+                subscriptions);
     }
 
     /** Makes a channel speak the Redis protocol, with at most this many bytes in one command or transaction. */
@@ -57,7 +81,9 @@ final class RedisConnections implements OpenDoor {
     @Override
     public void onMessage(Bytes encoded) {
         PublishedMessage message = ReplicatedKeyspace.decodeMessage(encoded);
-        subscriptions.publish(message.channel(), message.text());
+        if (sentinel.isEmpty() || !Sentinel.isOwnChannel(message.channel())) {
+            subscriptions.publish(message.channel(), message.text());
+        }
     }
 
     @Override

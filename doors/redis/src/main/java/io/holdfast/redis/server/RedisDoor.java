@@ -6,6 +6,7 @@ import io.holdfast.door.DoorContext;
 import io.holdfast.door.DoorSetting;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.door.OpenDoor;
+import io.holdfast.redis.failover.Sentinel;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
 import java.io.IOException;
@@ -24,6 +25,17 @@ public final class RedisDoor implements FrontDoor {
     private static final DoorSetting<Optional<Path>> PASSWORD_FILE = new DoorSetting.OptionalFile("password-file", """
             A file whose first line is a password for Redis clients, which send it with AUTH and can then use all keys.
             Clients can send an access token instead, if there are any.""");
+
+    private static final String NO_MASTER = "none";
+
+    private static final DoorSetting<String> MASTER_NAME = new DoorSetting.Word(
+            "master-name",
+            "mymaster",
+            "[A-Za-z0-9._-]{1,64}",
+            "1 to 64 letters, digits, dots, hyphens or underscores",
+            """
+            The name for which Sentinel clients ask; the same on all nodes. With none, the node answers neither as a Sentinel
+            nor as a Redis Cluster, so that clients stay at the address that they were given.""");
 
     /** Creates the door, which has no state of its own. */
     public RedisDoor() {}
@@ -45,7 +57,7 @@ public final class RedisDoor implements FrontDoor {
 
     @Override
     public List<DoorSetting<?>> settings() {
-        return List.of(MAX_COMMAND_BYTES, PASSWORD_FILE);
+        return List.of(MAX_COMMAND_BYTES, PASSWORD_FILE, MASTER_NAME);
     }
 
     @Override
@@ -64,7 +76,11 @@ public final class RedisDoor implements FrontDoor {
         Optional<Path> file = node.get(PASSWORD_FILE);
         return new RedisConnections(
                 Math.min(node.maxCommandBytes(), node.get(MAX_COMMAND_BYTES).intValue()),
-                file.isEmpty() ? Optional.empty() : Optional.of(password(file.get())));
+                file.isEmpty() ? Optional.empty() : Optional.of(password(file.get())),
+                node,
+                Optional.of(node.get(MASTER_NAME))
+                        .filter(name -> !name.equals(NO_MASTER))
+                        .map(name -> new Sentinel(node.cluster(), name)));
     }
 
     private static String password(Path file) throws IOException {

@@ -1,5 +1,6 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.redis.failover.Replication;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.RedisCommand;
 import io.holdfast.redis.value.CommandException;
@@ -17,6 +18,7 @@ final class ServerCommands {
 
     /** Commands that need no keys, with the number of words; negative if it is the least number. */
     private static final Map<String, Integer> WORDS = Map.ofEntries(
+            Map.entry("asking", 1),
             Map.entry("auth", -2),
             Map.entry("client", -2),
             Map.entry("cluster", -2),
@@ -28,6 +30,7 @@ final class ServerCommands {
             Map.entry("readwrite", 1),
             Map.entry("role", 1),
             Map.entry("select", 2),
+            Map.entry("sentinel", -2),
             Map.entry("time", 1),
             Map.entry("unwatch", 1),
             Map.entry("wait", 3));
@@ -49,9 +52,9 @@ final class ServerCommands {
     }
 
     /** {@return the reply to a command about the server} */
-    static RedisReply run(String name, List<String> command) {
+    static RedisReply run(String name, List<String> command, Replication replication) {
         return switch (name) {
-            case "info" -> bulk(info());
+            case "info" -> bulk(info(replication.isServing()));
             case "command" -> describeCommands(command);
             case "select" -> {
                 long index = RedisNumbers.integerArgument(command.get(1));
@@ -64,20 +67,39 @@ final class ServerCommands {
                 }
                 yield new RedisReply.Mapping(List.of());
             }
-            case "role" ->
-                new RedisReply.Array(List.of(bulk("master"), new RedisReply.Int(0), RedisReply.strings(List.of())));
+            case "role" -> role(replication.isServing());
+            case "sentinel" -> replication.sentinel(command).orElseGet(() -> CommandTable.unknownCommand(command));
             case "time" -> {
                 long micros = System.currentTimeMillis() * 1000;
                 yield RedisReply.strings(List.of(Long.toString(micros / 1_000_000), Long.toString(micros % 1_000_000)));
             }
-            case "wait" -> new RedisReply.Int(0);
-            case "readonly", "readwrite" -> RedisReply.OK;
-            case "cluster" -> new RedisReply.ErrorReply("ERR This instance has cluster support disabled");
+            case "wait" -> new RedisReply.Int(replication.certainCopies());
+            case "asking", "readonly", "readwrite" -> RedisReply.OK;
+            case "cluster" ->
+                replication
+                        .cluster(command)
+                        .orElse(new RedisReply.ErrorReply("ERR This instance has cluster support disabled"));
             default -> throw new IllegalArgumentException(name);
         };
     }
 
-    private static String info() {
+    /** Refuses a health check at a node that cannot serve commands. */
+    static void requireServing(Replication replication) {
+        if (!replication.isServing()) {
+            throw new CommandException("MASTERDOWN this node has no contact with a majority of the cluster");
+        }
+    }
+
+    /** A node that cannot serve looks like a replica without a master, which all clients and load balancers avoid. */
+    private static RedisReply role(boolean isServing) {
+        RedisReply zero = new RedisReply.Int(0);
+        return new RedisReply.Array(
+                isServing
+                        ? List.of(bulk("master"), zero, RedisReply.strings(List.of()))
+                        : List.of(bulk("slave"), bulk("?"), zero, bulk("connect"), new RedisReply.Int(-1)));
+    }
+
+    private static String info(boolean isServing) {
         return """
                 # Server
                 redis_version:%s
@@ -88,12 +110,14 @@ final class ServerCommands {
                 loading:0
 
                 # Replication
-                role:master
+                %role
                 connected_slaves:0
 
                 # Cluster
                 cluster_enabled:0
-                """.replace("%s", REDIS_VERSION).replace("\n", "\r\n");
+                """.replace("%s", REDIS_VERSION)
+                .replace("%role", isServing ? "role:master" : "role:slave\nmaster_link_status:down")
+                .replace("\n", "\r\n");
     }
 
     private static RedisReply describeCommands(List<String> command) {
