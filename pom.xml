@@ -133,6 +133,7 @@
     <snappy.version>1.1.10.5</snappy.version>
     <curator.version>5.9.0</curator.version>
     <lettuce.version>6.8.1.RELEASE</lettuce.version>
+    <redisson.version>4.7.0</redisson.version>
     <!-- The last version whose open-source edition has FencedLock. -->
     <hazelcast.version>5.3.8</hazelcast.version>
     <netty.version>4.1.130.Final</netty.version>
