@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.core.command.Command;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.SessionId;
 import io.holdfast.log.v1.BodyRecord;
 import io.holdfast.log.v1.CommandRecord;
@@ -38,7 +39,8 @@ class EntryCodecTest {
             "/log-format-2.properties",
             "/log-format-3.properties",
             "/log-format-4.properties",
-            "/log-format-5.properties");
+            "/log-format-5.properties",
+            "/log-format-6.properties");
 
     static List<String> names() {
         return List.copyOf(SAMPLES.keySet());
@@ -66,26 +68,26 @@ class EntryCodecTest {
 
     @Test
     void a_newer_log_format_is_rejected_with_both_versions_in_the_message() {
-        byte[] newer = EntryCodec.envelope(6, ByteString.copyFromUtf8("whatever that may be"));
+        byte[] newer = EntryCodec.envelope(99, ByteString.copyFromUtf8("whatever that may be"));
 
         assertThatThrownBy(() -> EntryCodec.decode(newer))
                 .isInstanceOf(UnsupportedFormatException.class)
-                .hasMessageContaining("log format 6")
-                .hasMessageContaining("up to 5");
+                .hasMessageContaining("log format 99")
+                .hasMessageContaining("up to " + FeatureLevel.NEWEST);
     }
 
     @Test
     void an_unknown_feature_level_is_neither_written_nor_read() {
-        Entry entry = new Entry(1, 2, List.of(new Command.RaiseFeatureLevel(6)));
+        Entry entry = new Entry(1, 2, List.of(new Command.RaiseFeatureLevel(99)));
 
         assertThatThrownBy(() -> EntryCodec.encode(entry))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("feature level 6")
-                .hasMessageContaining("up to 5");
-        assertThatThrownBy(() -> EntryCodec.decode(body(5, raise(6))))
+                .hasMessageContaining("feature level 99")
+                .hasMessageContaining("up to " + FeatureLevel.NEWEST);
+        assertThatThrownBy(() -> EntryCodec.decode(body(5, raise(99))))
                 .isInstanceOf(UnsupportedFormatException.class)
-                .hasMessageContaining("feature level 6")
-                .hasMessageContaining("up to 5")
+                .hasMessageContaining("feature level 99")
+                .hasMessageContaining("up to " + FeatureLevel.NEWEST)
                 .hasMessageContaining("newer version");
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.SessionId;
@@ -35,7 +36,8 @@ class ImageCodecTest {
             "/snapshot-format-1.properties",
             "/snapshot-level-2.properties",
             "/snapshot-level-3.properties",
-            "/snapshot-level-4.properties");
+            "/snapshot-level-4.properties",
+            "/snapshot-level-6.properties");
 
     static List<String> names() {
         return List.copyOf(SAMPLES.keySet());
@@ -175,12 +177,12 @@ class ImageCodecTest {
     void an_unknown_feature_level_is_rejected_with_both_levels_in_the_message() throws IOException {
         byte[] stored = HEX.parseHex(STORED.getProperty("store"));
         StoreRecord newer =
-                StoreRecord.parseFrom(stored).toBuilder().setFeatureLevel(6).build();
+                StoreRecord.parseFrom(stored).toBuilder().setFeatureLevel(99).build();
 
         assertThatThrownBy(() -> ImageCodec.decodeStore(newer.toByteArray()))
                 .isInstanceOf(UnreadableRecordException.class)
-                .hasMessageContaining("feature level 6")
-                .hasMessageContaining("up to 5")
+                .hasMessageContaining("feature level 99")
+                .hasMessageContaining("up to " + FeatureLevel.NEWEST)
                 .hasMessageContaining("newer version");
     }
 

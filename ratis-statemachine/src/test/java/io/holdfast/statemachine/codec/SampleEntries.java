@@ -54,6 +54,9 @@ final class SampleEntries {
                 .forEach((name, command) -> entries.put("4-" + name, new Entry(-2, 17 * SECOND, List.of(command))));
         entries.put("5-raise-to-5", new Entry(-2, 17 * SECOND, List.of(new Command.RaiseFeatureLevel(5, 928))));
         setLimits(5).forEach((name, command) -> entries.put("5-" + name, new Entry(-2, 17 * SECOND, List.of(command))));
+        Command repeatable = new Command.OnKeyspace(
+                "redis", new Bytes("4:ping"), Optional.of((RequestIdentity.Identified) IDENTIFIED), true);
+        entries.put("6-on-keyspace-with-id", new Entry(-2, 17 * SECOND, List.of(repeatable)));
         return entries;
     }
 

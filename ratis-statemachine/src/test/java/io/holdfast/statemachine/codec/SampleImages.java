@@ -201,6 +201,15 @@ final class SampleImages {
         images.put(
                 "lock-by-key-of-principal",
                 byKey(new OwnerImage.OfKey("redis", new LeaseOwner.OneShot("redis:u"), 11, 0, 0, "", "shop")));
+        OwnerImage request = new OwnerImage.OfKey(
+                "etcd", new LeaseOwner.OneShot("etcd:1"), 11, Long.MAX_VALUE, Long.MAX_VALUE, "", "");
+        images.put(
+                "waiter-of-keyspace",
+                new Image.OfWaiter(
+                        NAME, 12, request, 3, 0, Bounds.WAIT_FOREVER, List.of(), HoldTerms.SHARED, List.of()));
+        images.put(
+                "finished-in-keyspace",
+                new Image.OfFinished(258, ID, FinishedRequest.of(FinishedRequest.Answer.EXECUTED), 16 * SECOND));
         return images;
     }
 
