@@ -48,6 +48,11 @@ final class GrantOperations {
         return grant(getOrCreateLock(requested), lease, state.nextToken(), requests, requested.terms());
     }
 
+    /** Grants a lock that is open to the request of a keyspace. */
+    Hold grantRequest(RequestedLock requested, LeaseState lease, FencingToken token) {
+        return grant(getOrCreateLock(requested), lease, token, List.of(), requested.terms());
+    }
+
     /** Grants several locks that are open to the owner, with one token for all of them. */
     HoldSet grantNow(List<RequestedLock> locks, LeaseState lease, List<RequestIdentity> requests) {
         HoldSet set = new HoldSet(requests);

@@ -14,6 +14,7 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.RequestedLock;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -78,6 +79,17 @@ final class KeyspaceRequests implements KeyspaceQueues {
     @Override
     public Optional<FencingToken> request(
             LockName name, LeaseOwner.OneShot owner, HoldMode mode, String label, String principal) {
+        return request(name, owner, mode, label, principal, state::nextToken);
+    }
+
+    @Override
+    public Optional<FencingToken> request(
+            LockName name, LeaseOwner.OneShot owner, HoldMode mode, String label, String principal, FencingToken token) {
+        return request(name, owner, mode, label, principal, () -> token);
+    }
+
+    private Optional<FencingToken> request(
+            LockName name, LeaseOwner.OneShot owner, HoldMode mode, String label, String principal, Supplier<FencingToken> token) {
         Lock lock = current(name);
         OwnerKey key = new OwnerKey(keyspace, owner);
         if (mode.capacity() != 0
@@ -99,7 +111,7 @@ final class KeyspaceRequests implements KeyspaceQueues {
         RequestedLock requested =
                 new RequestedLock(name, mode instanceof HoldMode.Shared ? HoldTerms.SHARED : HoldTerms.PLAIN);
         if (lock == null || lock.isOpenTo(mode)) {
-            return Optional.of(grants.grantNow(requested, lease, List.of()).token());
+            return Optional.of(grants.grantRequest(requested, lease, token.get()).token());
         }
         var unused = grants.enqueue(List.of(requested), lease, List.of(), Bounds.WAIT_FOREVER);
         return Optional.empty();

@@ -68,6 +68,21 @@ public interface KeyspaceQueues {
             LockName name, LeaseOwner.OneShot owner, HoldMode mode, String label, String principal);
 
     /**
+     * The same, with the token for a grant at once. A protocol can thus give the request and the hold one number.
+     *
+     * @param name the lock
+     * @param owner the name of the request, which this keyspace does not use for this lock yet
+     * @param mode exclusive or shared
+     * @param label a description of the client for people
+     * @param principal the principal for whose limit the request counts; empty if there is none
+     * @param token from {@link KeyspaceLocks#nextToken} in this command, after {@link #refusal} for this lock, and
+     *     without a {@link #withdraw} since
+     * @return that token; empty if the request waits, and later gets a greater one
+     */
+    Optional<FencingToken> request(
+            LockName name, LeaseOwner.OneShot owner, HoldMode mode, String label, String principal, FencingToken token);
+
+    /**
      * Ends a request, and grants the lock to the next waiters. Does nothing if it has already ended. To end several
      * requests, start with the youngest, so that none of them is granted in between.
      *
