@@ -199,7 +199,8 @@ public final class LocalCluster {
         Map<LocalNode, Process> started = new LinkedHashMap<>();
         for (LocalNode node : missing) {
             try {
-                started.put(node, node.start(all));
+                node.configure(all, messages);
+                started.put(node, node.start());
             } catch (IOException e) {
                 kill(started);
                 throw nodeFailed(ExitCode.INTERNAL, "cannot start " + node.id() + ": " + e.getMessage());

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.cli.process.Executables;
 import io.holdfast.cli.process.JavaProcess;
+import io.holdfast.door.FrontDoor;
 import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.Doors;
 import io.holdfast.server.config.HostPort;
@@ -23,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -46,6 +48,7 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
 
     private static final String DEFAULT_OPTIONS =
             "-Xmx512m -XX:+ExitOnOutOfMemoryError --enable-native-access=ALL-UNNAMED";
+    private static final int HIGHEST_PORT = 65_535;
     private static final int TAIL_BYTES = 16_384;
     private static final int CONNECT_TIMEOUT_MILLIS = 200;
 
@@ -122,18 +125,71 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
         return ports.filter(port -> !isFree(port)).findFirst();
     }
 
-    /** {@return the ports for HTTP clients and for the front doors, by their name under {@code bind}} */
+    /** {@return the other ports that a new node needs, by their name under {@code bind}} */
     private Map<String, Integer> otherPorts() {
         Map<String, Integer> ports = new LinkedHashMap<>(Map.of("http", httpPort));
-        Doors.ALL.forEach(door -> ports.put(door.name(), clientPort + door.portOffset()));
+        Doors.ALL.stream()
+                .filter(door -> !isOptional(door))
+                .forEach(door -> ports.put(door.name(), clientPort + door.portOffset()));
         if (isSecure) {
             ports.put("metrics", clientPort + METRICS_OFFSET);
         }
         return ports;
     }
 
+    /** The ports above those for metrics were not always reserved, so other programs and clusters can use them. */
+    private static boolean isOptional(FrontDoor door) {
+        return door.portOffset() > METRICS_OFFSET;
+    }
+
     private static boolean isFree(int port) {
-        return Ports.tryToBind("127.0.0.1", port).isEmpty();
+        return port <= HIGHEST_PORT && Ports.tryToBind("127.0.0.1", port).isEmpty();
+    }
+
+    /**
+     * Writes the configuration if there is none. Switches each optional door off if its port is taken, and on again if
+     * it is free.
+     *
+     * @param messages gets a message for each door that is off
+     */
+    void configure(List<LocalNode> all, Consumer<String> messages) throws IOException {
+        Files.createDirectories(folder);
+        String before = Files.exists(config()) ? Files.readString(config()) : "";
+        String text = before.isEmpty() ? newConfiguration(all) : before;
+        for (FrontDoor door : Doors.ALL) {
+            int port = clientPort + door.portOffset();
+            String on = "\n  " + bindLine(door.name(), port);
+            String off = "\n  # " + bindLine(door.name(), port);
+            if (!isOptional(door) || !(text.contains(on) || text.contains(off))) {
+                continue;
+            }
+            if (isFree(port)) {
+                text = text.replace(off, on);
+            } else {
+                text = text.replace(on, off);
+                messages.accept(id + " starts without its port for " + door.protocol() + " clients, because port "
+                        + port + (port > HIGHEST_PORT ? " does not exist" : " is in use by another program"));
+            }
+        }
+        if (!text.equals(before)) {
+            Files.writeString(config(), text);
+        }
+    }
+
+    /** Not called by 'down', which runs without the classes of the server. */
+    private String newConfiguration(List<LocalNode> all) {
+        List<MemberConfig> members = all.stream()
+                .map(it -> new MemberConfig(it.id, new HostPort(HOST, it.clientPort), new HostPort(HOST, it.raftPort)))
+                .toList();
+        Map<String, Integer> ports = otherPorts();
+        Doors.ALL.forEach(door -> ports.put(door.name(), clientPort + door.portOffset()));
+        StringBuilder text = new StringBuilder(ConfigText.of("local", id, Path.of("data"), members) + "bind:\n");
+        ports.forEach((name, port) -> text.append("  " + bindLine(name, port)));
+        return text + (isSecure ? LocalCredentials.configuration(id) : "");
+    }
+
+    private static String bindLine(String name, int port) {
+        return name + ": '" + HOST + ":" + port + "'\n";
     }
 
     /** {@return whether the node accepts connections of clients} */
@@ -147,18 +203,7 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
     }
 
     /** Starts the process in a session of its own, so that it continues when this process and its terminal end. */
-    Process start(List<LocalNode> all) throws IOException {
-        Files.createDirectories(folder);
-        if (!Files.exists(config())) {
-            // Only here, because 'down' runs without the classes of the server.
-            List<MemberConfig> members = all.stream()
-                    .map(it ->
-                            new MemberConfig(it.id, new HostPort(HOST, it.clientPort), new HostPort(HOST, it.raftPort)))
-                    .toList();
-            StringBuilder text = new StringBuilder(ConfigText.of("local", id, Path.of("data"), members) + "bind:\n");
-            otherPorts().forEach((name, port) -> text.append("  " + name + ": '" + HOST + ":" + port + "'\n"));
-            Files.writeString(config(), text + (isSecure ? LocalCredentials.configuration(id) : ""));
-        }
+    Process start() throws IOException {
         List<String> session = Executables.ownSession()
                 .or(() -> Executables.find("nohup").map(nohup -> List.of(nohup.toString())))
                 .orElse(List.of());
