@@ -21,6 +21,7 @@
     <module>ratis-statemachine</module>
     <module>doors/api</module>
     <module>doors/redis</module>
+    <module>doors/etcd</module>
     <module>lock-server</module>
     <module>lock-client</module>
     <module>lock-testing</module>
@@ -189,6 +190,11 @@
       </dependency>
       <dependency>
         <groupId>io.holdfast</groupId>
+        <artifactId>etcd-door</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.holdfast</groupId>
         <artifactId>lock-server</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -260,6 +266,11 @@
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-codec-http</artifactId>
+        <version>${netty-of-grpc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-codec-http2</artifactId>
         <version>${netty-of-grpc.version}</version>
       </dependency>
       <dependency>
@@ -845,6 +856,7 @@
           <excludes>
             <exclude>io/holdfast/v1/**</exclude>
             <exclude>io/holdfast/log/v1/**</exclude>
+            <exclude>io/holdfast/etcd/v1/**</exclude>
           </excludes>
         </configuration>
         <executions>

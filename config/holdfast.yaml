@@ -6,7 +6,8 @@
 # missing, of the wrong type or out of its range, and lists all such errors with their lines.
 #
 # Durations: 250ms, 10s, 15m, 2h. Sizes: 512B, 256KiB, 1MiB, 2GiB. "node", "data", "bind", "snapshot", "disk", "upgrade",
-# "grpc", "reads", "tls", "http" and "redis" can differ from node to node. All other values should be the same everywhere.
+# "grpc", "reads", "tls", "http" and the groups of the other protocols can differ from node to node. All other values
+# should be the same everywhere.
 
 # Name of the cluster. Nodes of clusters with different names do not talk to each other. Allowed: 1 to 64 letters,
 # digits, dots, hyphens or underscores, beginning with a letter or digit.
@@ -52,6 +53,9 @@ bind:
   # For programs that use Redis for locks. Has the same encryption as the client port. See docs/redis.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
   redis: nowhere
+  # For programs that use etcd for locks. Has the same encryption as the client port. See docs/etcd.md.
+  # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
+  etcd: nowhere
   # The console for browsers, the HTTP API, and metrics and health over HTTP. Has the same encryption and permissions as
   # the client port. See docs/http.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
@@ -126,8 +130,8 @@ upgrade:
   # it, and older versions can no longer read the log. To be able to go back after an upgrade, set this to the present
   # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later. If you
   # copy this file, leave this key out: in a later version the number would hold the cluster back.
-  # Default: 6. Allowed: 1 to 6.
-  max-feature-level: 6
+  # Default: 7. Allowed: 1 to 7.
+  max-feature-level: 7
 
 grpc:
   # Maximum size of a request; a larger one is refused with REQUEST_TOO_LARGE.
@@ -251,3 +255,13 @@ redis:
   # nor as a Redis Cluster, so that clients stay at the address that they were given.
   # Default: mymaster. Allowed: 1 to 64 letters, digits, dots, hyphens or underscores.
   master-name: mymaster
+
+# Settings of the port for etcd clients (bind.etcd).
+etcd:
+  # The address of this node that etcd clients get when they ask for the nodes of the cluster. auto is bind.etcd, with
+  # the host of this member's client address in place of 0.0.0.0.
+  # Default: auto. Allowed: host:port, with a port of 1 to 65535, or auto.
+  advertise: auto
+  # Maximum number of connections of etcd clients; more are closed at once.
+  # Default: 10000. Allowed: 1 to 1000000.
+  max-connections: 10000

@@ -84,12 +84,22 @@ final class KeyspaceRequests implements KeyspaceQueues {
 
     @Override
     public Optional<FencingToken> request(
-            LockName name, LeaseOwner.OneShot owner, HoldMode mode, String label, String principal, FencingToken token) {
+            LockName name,
+            LeaseOwner.OneShot owner,
+            HoldMode mode,
+            String label,
+            String principal,
+            FencingToken token) {
         return request(name, owner, mode, label, principal, () -> token);
     }
 
     private Optional<FencingToken> request(
-            LockName name, LeaseOwner.OneShot owner, HoldMode mode, String label, String principal, Supplier<FencingToken> token) {
+            LockName name,
+            LeaseOwner.OneShot owner,
+            HoldMode mode,
+            String label,
+            String principal,
+            Supplier<FencingToken> token) {
         Lock lock = current(name);
         OwnerKey key = new OwnerKey(keyspace, owner);
         if (mode.capacity() != 0
@@ -111,7 +121,8 @@ final class KeyspaceRequests implements KeyspaceQueues {
         RequestedLock requested =
                 new RequestedLock(name, mode instanceof HoldMode.Shared ? HoldTerms.SHARED : HoldTerms.PLAIN);
         if (lock == null || lock.isOpenTo(mode)) {
-            return Optional.of(grants.grantRequest(requested, lease, token.get()).token());
+            return Optional.of(
+                    grants.grantRequest(requested, lease, token.get()).token());
         }
         var unused = grants.enqueue(List.of(requested), lease, List.of(), Bounds.WAIT_FOREVER);
         return Optional.empty();

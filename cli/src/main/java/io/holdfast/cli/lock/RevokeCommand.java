@@ -118,7 +118,7 @@ public final class RevokeCommand extends ClientCommand {
         if (!isTooShort && spec.commandLine().getParseResult().hasMatchedOption("--grace")) {
             return;
         }
-        // Only a key of a Redis client can be without a lease.
+        // Only a key of a client of another protocol can be without a lease.
         if (holder.remaining().compareTo(LONGEST_LEASE) > 0) {
             Printer.note("the holder has no lease to renew and is not told; only the fencing token stops it");
             return;

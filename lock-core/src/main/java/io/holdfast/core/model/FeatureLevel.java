@@ -3,7 +3,7 @@ package io.holdfast.core.model;
 /** Feature levels. A cluster uses the commands of a level when all its nodes support that level. */
 public final class FeatureLevel {
     /** The highest feature level that this version supports. */
-    public static final int NEWEST = 6;
+    public static final int NEWEST = 7;
 
     /** From this feature level on, log entries and events contain the leader's wall time. */
     public static final int WALL_TIMES = 3;
@@ -37,6 +37,9 @@ public final class FeatureLevel {
 
     /** From this feature level on, Redis clients have all of Lua, the time of day, sets, databases and waiting. */
     public static final int REDIS_LIBRARIES = 6;
+
+    /** From this feature level on, the store contains the keys and leases of etcd clients. */
+    public static final int ETCD = 7;
 
     private FeatureLevel() {}
 }

@@ -37,7 +37,8 @@ class ReadyConfigurationsTest {
         # missing, of the wrong type or out of its range, and lists all such errors with their lines.
         #
         # Durations: 250ms, 10s, 15m, 2h. Sizes: 512B, 256KiB, 1MiB, 2GiB. "node", "data", "bind", "snapshot", "disk", "upgrade",
-        # "grpc", "reads", "tls", "http" and "redis" can differ from node to node. All other values should be the same everywhere.
+        # "grpc", "reads", "tls", "http" and the groups of the other protocols can differ from node to node. All other values
+        # should be the same everywhere.
         """;
 
     /** Values of keys that have no default, or a default in words. */

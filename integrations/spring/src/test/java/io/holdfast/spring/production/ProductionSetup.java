@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Three nodes with TLS, client certificates and permissions, and a shell in which the commands of the manual reach
  * them. For one thread.
  *
- * <p>Each user is a file of variables, {@code USER.env}. In the shell, {@code curl} and {@code redis-cli} take their
- * credentials from the same variables as {@code holdfast}.
+ * <p>Each user is a file of variables, {@code USER.env}. In the shell, {@code curl}, {@code etcdctl} and
+ * {@code redis-cli} take their credentials from the same variables as {@code holdfast}.
  */
 final class ProductionSetup implements AutoCloseable {
     /** Has all permissions. */
@@ -49,6 +49,7 @@ final class ProductionSetup implements AutoCloseable {
     static final int RAFT = 10;
     static final int REDIS = 20;
     static final int HTTP = 30;
+    static final int ETCD = 50;
 
     /** A port that no node uses. */
     static final int SPARE = 45;
@@ -132,6 +133,11 @@ final class ProductionSetup implements AutoCloseable {
                 export REDISCLI_AUTH=$(cat "$HOLDFAST_ACCESS_TOKEN_FILE")
                 PATH=${PATH#*:} exec redis-cli -e --no-raw --no-auth-warning --tls --cacert "$HOLDFAST_TLS_CA" \\
                   --cert "$HOLDFAST_TLS_CERTIFICATE" --key "$HOLDFAST_TLS_KEY" "$@"
+                """);
+        program("bin/etcdctl", """
+                [[ $* = *--user* ]] || set -- --user "shop:$(cat "$HOLDFAST_ACCESS_TOKEN_FILE")" "$@"
+                no_proxy=127.0.0.1 PATH=${PATH#*:} exec etcdctl --dial-timeout 1m --command-timeout 1m \\
+                  --cacert "$HOLDFAST_TLS_CA" --cert "$HOLDFAST_TLS_CERTIFICATE" --key "$HOLDFAST_TLS_KEY" "$@"
                 """);
         Files.createSymbolicLink(folder.resolve("tls"), Path.of("cluster/tls"));
         Files.writeString(folder.resolve(STRANGER + ".env"), variables());
@@ -264,7 +270,7 @@ final class ProductionSetup implements AutoCloseable {
     private static int freePorts() {
         while (true) {
             int first = ThreadLocalRandom.current().nextInt(10_000, 11_900);
-            if (IntStream.rangeClosed(first, first + SPARE).allMatch(ProductionSetup::isFree)) {
+            if (IntStream.rangeClosed(first, first + ETCD + 3).allMatch(ProductionSetup::isFree)) {
                 return first;
             }
         }

@@ -2,6 +2,7 @@ package io.holdfast.spring.production;
 
 import static io.holdfast.spring.production.ProductionSetup.ADMIN;
 import static io.holdfast.spring.production.ProductionSetup.CLIENT;
+import static io.holdfast.spring.production.ProductionSetup.ETCD;
 import static io.holdfast.spring.production.ProductionSetup.HTTP;
 import static io.holdfast.spring.production.ProductionSetup.RAFT;
 import static io.holdfast.spring.production.ProductionSetup.REDIS;
@@ -292,6 +293,23 @@ class ProductionSetupIT {
 
         assertThat(setup.run(SHOP, recipes))
                 .matches("(?s)OK\n\\(integer\\) (\\d+)\nlock:order:89041.*\\1.*\nOK\n\\(integer\\) \\d+\n");
+    }
+
+    @Test
+    void the_recipes_for_etcd_work() throws IOException {
+        String etcdctl = "etcdctl --endpoints " + setup.address(ETCD + 3);
+        String recipes = script(Recipes.ETCD_CLIENT)
+                .replace("127.0.0.1:7451", setup.address(ETCD + 1))
+                .replace("http://127.0.0.1:7452", "https://" + setup.address(ETCD + 2))
+                .replace("orders/42", "orders/etcd")
+                .replace(" lock ", " lock --ttl 600 ");
+
+        assertThat(setup.run(SHOP, recipes)).containsPattern("(?s)orders/etcd.*etcd client.*\"TTL\":\"30\".*OK\n");
+        assertThat(setup.run(SHOP, etcdctl + " member list")).contains("https://" + setup.address(ETCD + 1));
+        assertThat(setup.attempt(SHOP, etcdctl + " get stock/1").output()).contains("etcdserver: permission denied");
+        assertThat(setup.attempt(SHOP, etcdctl + " --user shop:wrong get orders/1")
+                        .output())
+                .contains("authentication failed");
     }
 
     @Test

@@ -18,6 +18,7 @@ enum Recipes {
     HTTP_CLUSTER("docs/http.md", "Cluster"),
     REDIS_CLIENT("docs/redis.md", "Start", "Permissions"),
     REDIS_SCRIPT("docs/redis.md", "Fencing tokens"),
+    ETCD_CLIENT("docs/etcd.md", "Start", "Permissions"),
     FIRST_START("docs/installation.md", "First start"),
     LIMITS("docs/limits.md", "Limits of the cluster"),
     STUCK_LOCK("docs/troubleshooting.md", "A stuck lock"),

@@ -1,0 +1,60 @@
+package io.holdfast.etcd.keyspace;
+
+import io.holdfast.core.keyspace.Budget;
+import io.holdfast.etcd.v1.LeaseRecord;
+import io.holdfast.etcd.v1.StoredKeyValue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one command works with.
+ *
+ * @param state the keys and leases, including the writes so far
+ * @param writes the only way to change them
+ * @param sender the permissions
+ * @param budget must be charged before the work
+ * @param nowNanos the lease time
+ */
+record EtcdRequest(EtcdState state, KeyWrites writes, KeyPermissions sender, Budget budget, long nowNanos) {
+    /** The work of changing a key, including its event and its request in the lock table. */
+    static final int WORK_PER_WRITE = 100;
+
+    /** {@return a key, after charging for the search} */
+    @Nullable
+    StoredKeyValue find(String key) {
+        chargeSearch(key);
+        return state.key(key);
+    }
+
+    void chargeSearch(String key) {
+        budget.chargeScan(16L * (16 + key.length()));
+    }
+
+    /** {@return a lease; null if it does not exist or is due} */
+    @Nullable
+    LeaseRecord liveLease(long id) {
+        LeaseRecord lease = state.lease(id);
+        return lease == null || lease.getDeadlineNanos() <= nowNanos ? null : lease;
+    }
+
+    /** Refuses to change a key of a lock without the permission for that lock, whose name is shorter than the key. */
+    void requireWriteOfLock(String key, StoredKeyValue.Role role) {
+        if (role == StoredKeyValue.Role.QUEUE_KEY) {
+            sender.requireWrite(LockKeyNames.lockOf(key, role));
+        }
+    }
+
+    /**
+     * Refuses to renew, revoke or attach to a lease of another client, or one with a key that the sender cannot change.
+     */
+    void requireUse(LeaseRecord lease) {
+        if (sender.canDoAll()) {
+            return;
+        }
+        sender.requireWriteSomewhere();
+        sender.require(sender.owns(lease));
+        for (String key : state.keysOf(lease.getId())) {
+            budget.chargeWork(4);
+            sender.requireWrite(LockKeyNames.lockOf(key, state.existing(key).getRole()));
+        }
+    }
+}

@@ -1,0 +1,332 @@
+package io.holdfast.etcd.keyspace;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.Hex;
+import io.holdfast.etcd.v1.HistoryRecord;
+import io.holdfast.etcd.v1.KeyEvent;
+import io.holdfast.etcd.v1.LeaseRecord;
+import io.holdfast.etcd.v1.RevisionsRecord;
+import io.holdfast.etcd.v1.StoredKeyValue;
+import io.holdfast.etcd.v1.StoredKeyValue.Role;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores keys, leases and the latest revisions, keeps their indexes, and converts them to snapshot records. It has no
+ * rules about requests or locks. Outcomes depend on its sizes and limits, so a change needs a new feature level.
+ */
+final class EtcdState {
+    static final int MAX_REVISIONS = 20_000;
+    static final long MAX_HISTORY_BYTES = 16L << 20;
+
+    /** A larger revision is not kept, because it would be one snapshot record and one response to each watch. */
+    static final int MAX_REVISION_BYTES = 4 << 20;
+
+    // Upper estimates of the heap, with indexes and the copy that a snapshot makes.
+    private static final int KEY_BYTES = 800;
+    private static final int LEASE_BYTES = 448;
+    private static final int REVISION_BYTES = 200;
+    private static final int EVENT_BYTES = 400;
+
+    private static final RevisionsRecord FIRST =
+            RevisionsRecord.newBuilder().setCurrent(1).build();
+
+    private final NavigableMap<String, StoredKeyValue> keys = new TreeMap<>();
+    private final NavigableMap<Long, LeaseRecord> leases = new TreeMap<>(Long::compareUnsigned);
+    private final NavigableMap<Long, HistoryRecord> history = new TreeMap<>();
+    private RevisionsRecord revisions = FIRST;
+
+    private final NavigableSet<LeaseRecord> byDeadline = new TreeSet<>(
+            Comparator.comparingLong(LeaseRecord::getDeadlineNanos).thenComparingLong(LeaseRecord::getId));
+    private final SortedMap<Long, SortedSet<String>> keysByLease = new TreeMap<>();
+
+    /** The queue keys and queue gates of each lock, by their create revisions. */
+    private final SortedMap<String, NavigableMap<Long, String>> queues = new TreeMap<>();
+
+    private int gateCount;
+    private long bytes;
+    private long historyBytes;
+
+    /** The ids of the records that differ from the last snapshot, and whether that snapshot contains them. */
+    private final SortedMap<String, Boolean> changed = new TreeMap<>();
+
+    private boolean isLoading = true;
+
+    // ---- keys
+
+    @Nullable
+    StoredKeyValue key(String key) {
+        return keys.get(key);
+    }
+
+    SortedMap<String, StoredKeyValue> keys(KeyRange range) {
+        return range.in(keys);
+    }
+
+    /** Stores a key, or deletes it if {@code after} is null. Returns its previous state. */
+    @Nullable
+    StoredKeyValue setKey(String key, @Nullable StoredKeyValue after) {
+        StoredKeyValue before = after == null ? keys.remove(key) : keys.put(key, after);
+        if (before != null) {
+            index(key, before, false);
+        }
+        if (after != null) {
+            index(key, after, true);
+        }
+        markChanged("k" + key, before, after);
+        return before;
+    }
+
+    private void index(String key, StoredKeyValue stored, boolean isAdded) {
+        int sign = isAdded ? 1 : -1;
+        bytes += sign
+                * (KEY_BYTES
+                        + 5L * key.length()
+                        + 2L * stored.getKv().getValue().size());
+        gateCount += LockKeyNames.isGate(stored) ? sign : 0;
+        long lease = stored.getKv().getLease();
+        if (lease != 0) {
+            SortedSet<String> attached = keysByLease.computeIfAbsent(lease, it -> new TreeSet<>());
+            if (isAdded) {
+                attached.add(key);
+            } else if (attached.remove(key) && attached.isEmpty()) {
+                keysByLease.remove(lease);
+            }
+        }
+        if (stored.getRole() == Role.QUEUE_KEY || stored.getRole() == Role.QUEUE_GATE) {
+            String lock = LockKeyNames.lockOf(key, stored.getRole());
+            NavigableMap<Long, String> queue = queues.computeIfAbsent(lock, it -> new TreeMap<>());
+            if (isAdded) {
+                queue.put(stored.getKv().getCreateRevision(), key);
+            } else if (queue.remove(stored.getKv().getCreateRevision(), key) && queue.isEmpty()) {
+                queues.remove(lock);
+            }
+        }
+    }
+
+    /** {@return the queue keys and queue gates of a lock, by their create revisions} Invalid after a change. */
+    NavigableMap<Long, String> queue(String lock) {
+        return queues.getOrDefault(lock, Collections.emptyNavigableMap());
+    }
+
+    boolean hasGates() {
+        return gateCount > 0;
+    }
+
+    // ---- leases
+
+    /** {@return a lease, also if it is due} */
+    @Nullable
+    LeaseRecord lease(long id) {
+        return leases.get(id);
+    }
+
+    Iterable<LeaseRecord> leases() {
+        return leases.values();
+    }
+
+    @Nullable
+    LeaseRecord earliestLease() {
+        return byDeadline.isEmpty() ? null : byDeadline.first();
+    }
+
+    SortedSet<String> keysOf(long lease) {
+        return keysByLease.getOrDefault(lease, Collections.emptySortedSet());
+    }
+
+    /** Stores a lease, or deletes it if {@code after} is null. Returns its previous state. */
+    @Nullable
+    LeaseRecord setLease(long id, @Nullable LeaseRecord after) {
+        LeaseRecord before = after == null ? leases.remove(id) : leases.put(id, after);
+        if (before != null) {
+            byDeadline.remove(before);
+            bytes -= LEASE_BYTES + 3L * before.getOwner().length();
+        }
+        if (after != null) {
+            byDeadline.add(after);
+            bytes += LEASE_BYTES + 3L * after.getOwner().length();
+        }
+        markChanged("l" + Hex.of(id), before, after);
+        return before;
+    }
+
+    /** {@return the heap of keys and leases} The history has a limit of its own, so that a full store can delete. */
+    long bytes() {
+        return bytes;
+    }
+
+    // ---- revisions
+
+    RevisionsRecord revisions() {
+        return revisions;
+    }
+
+    /** {@return the kept revisions from one on} */
+    NavigableMap<Long, HistoryRecord> historyFrom(long revision) {
+        return history.tailMap(revision, true);
+    }
+
+    /** Adds the next revision, and drops the oldest ones above the limits. */
+    void append(HistoryRecord next) {
+        raiseRevision(next.getRevision());
+        if (next.getSerializedSize() > MAX_REVISION_BYTES) {
+            dropThrough(next.getRevision());
+            return;
+        }
+        setHistory(next.getRevision(), next);
+        while (history.size() > MAX_REVISIONS || historyBytes > MAX_HISTORY_BYTES) {
+            dropThrough(history.firstKey());
+        }
+    }
+
+    void raiseRevision(long revision) {
+        if (revision > revisions.getCurrent()) {
+            setRevisions(revisions.toBuilder().setCurrent(revision).build());
+        }
+    }
+
+    private void dropThrough(long revision) {
+        while (!history.isEmpty() && history.firstKey() <= revision) {
+            setHistory(history.firstKey(), null);
+        }
+        setRevisions(revisions.toBuilder()
+                .setDropped(revision)
+                .setCompacted(Math.max(revisions.getCompacted(), revision + 1))
+                .build());
+    }
+
+    /** Refuses later reads and watches before a revision. */
+    void compact(long revision) {
+        setRevisions(revisions.toBuilder().setCompacted(revision).build());
+    }
+
+    private void setRevisions(RevisionsRecord after) {
+        markChanged("r", revisions, after);
+        revisions = after;
+    }
+
+    private void setHistory(long revision, @Nullable HistoryRecord after) {
+        HistoryRecord before = after == null ? history.remove(revision) : history.put(revision, after);
+        historyBytes += heapBytes(after) - heapBytes(before);
+        markChanged("h" + Hex.of(revision), before, after);
+    }
+
+    private static long heapBytes(@Nullable HistoryRecord revision) {
+        if (revision == null) {
+            return 0;
+        }
+        long sum = REVISION_BYTES;
+        for (KeyEvent event : revision.getEventsList()) {
+            sum += EVENT_BYTES + 2L * event.getSerializedSize();
+        }
+        return sum;
+    }
+
+    // ---- snapshots
+
+    /** A record that was created and deleted between two snapshots leaves nothing behind. */
+    private void markChanged(String id, @Nullable Object before, @Nullable Object after) {
+        if (!isLoading && !changed.computeIfAbsent(id, it -> before != null) && after == null) {
+            changed.remove(id);
+        }
+    }
+
+    int changeCount() {
+        return changed.size();
+    }
+
+    SortedMap<String, Optional<String>> takeChanges() {
+        SortedMap<String, Optional<String>> taken = new TreeMap<>();
+        changed.keySet()
+                .forEach(id -> taken.put(id, Optional.ofNullable(find(id)).map(EtcdState::encode)));
+        changed.clear();
+        return taken;
+    }
+
+    private @Nullable MessageLite find(String id) {
+        return switch (id.charAt(0)) {
+            case 'h' -> history.get(Long.parseUnsignedLong(id.substring(1), 16));
+            case 'k' -> keys.get(id.substring(1));
+            case 'l' -> leases.get(Long.parseUnsignedLong(id.substring(1), 16));
+            default -> revisions;
+        };
+    }
+
+    /** {@return all records, sorted by id, each encoded when the iterator reaches it} */
+    Iterator<Map.Entry<String, String>> records() {
+        // Unlike flatMap, concat stays lazy in an iterator as long as its parts have only mapping steps.
+        Map<String, RevisionsRecord> last =
+                revisions.equals(FIRST) ? Collections.emptyMap() : Collections.singletonMap("r", revisions);
+        return Stream.concat(
+                        Stream.concat(records(history, it -> "h" + Hex.of(it)), records(keys, it -> "k" + it)),
+                        Stream.concat(records(leases, it -> "l" + Hex.of(it)), records(last, it -> it)))
+                .iterator();
+    }
+
+    private static <K> Stream<Map.Entry<String, String>> records(
+            Map<K, ? extends MessageLite> all, Function<K, String> id) {
+        return all.entrySet().stream().map(it -> Map.entry(id.apply(it.getKey()), encode(it.getValue())));
+    }
+
+    private static String encode(MessageLite message) {
+        return KeyRange.text(message.toByteString());
+    }
+
+    /** Adds a record of a snapshot, see {@link io.holdfast.core.keyspace.KeyspaceType.Loader#add}. */
+    void load(String id, String content) {
+        byte[] encoded = new Bytes(content).toArray();
+        try {
+            switch (id.isEmpty() ? ' ' : id.charAt(0)) {
+                case 'h' -> {
+                    HistoryRecord revision = HistoryRecord.parseFrom(encoded);
+                    setHistory(revision.getRevision(), revision);
+                }
+                case 'k' -> {
+                    StoredKeyValue stored = StoredKeyValue.parseFrom(encoded);
+                    setKey(KeyRange.text(stored.getKv().getKey()), stored);
+                }
+                case 'l' -> {
+                    LeaseRecord lease = LeaseRecord.parseFrom(encoded);
+                    setLease(lease.getId(), lease);
+                }
+                case 'r' -> revisions = RevisionsRecord.parseFrom(encoded);
+                default -> throw new IllegalArgumentException("the etcd record " + id + " has an unknown type");
+            }
+        } catch (InvalidProtocolBufferException | IndexOutOfBoundsException e) {
+            throw new IllegalArgumentException("the etcd record " + id + " is damaged", e);
+        }
+        if (find(id) == null) {
+            throw new IllegalArgumentException("the content of the etcd record " + id + " belongs to another id");
+        }
+    }
+
+    /** Ends loading. From now on, changes are noted for the next snapshot. */
+    void finishLoading() {
+        for (long lease : keysByLease.keySet()) {
+            if (!leases.containsKey(lease)) {
+                throw new IllegalArgumentException("etcd keys have the lease " + Hex.of(lease) + ", which is missing");
+            }
+        }
+        isLoading = false;
+    }
+
+    /** {@return a key that an index names} */
+    StoredKeyValue existing(String key) {
+        return Objects.requireNonNull(keys.get(key));
+    }
+}

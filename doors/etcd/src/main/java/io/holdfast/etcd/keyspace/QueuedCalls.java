@@ -1,0 +1,158 @@
+package io.holdfast.etcd.keyspace;
+
+import io.holdfast.etcd.v1.Compare;
+import io.holdfast.etcd.v1.EmptyResponse;
+import io.holdfast.etcd.v1.Enqueue;
+import io.holdfast.etcd.v1.KeyValue;
+import io.holdfast.etcd.v1.LeaseRecord;
+import io.holdfast.etcd.v1.PutRequest;
+import io.holdfast.etcd.v1.QueuedCall;
+import io.holdfast.etcd.v1.RequestOp;
+import io.holdfast.etcd.v1.StoredKeyValue;
+import io.holdfast.etcd.v1.StoredKeyValue.Role;
+import io.holdfast.etcd.v1.Turn;
+import io.holdfast.etcd.v1.TxnRequest;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Executes one command of a Lock or Campaign call. These calls use the same keys as clients that lock with txns.
+ *
+ * <p>A client can repeat a call at another node while the first node cancels it. So a key lists the calls that use it,
+ * and a cancellation deletes the key only if it was the last of them.
+ */
+final class QueuedCalls {
+    private static final long DEFAULT_TTL_SECONDS = 60;
+
+    /** With more calls, no cancellation deletes the key. */
+    private static final int MAX_CALLS = 8;
+
+    private final EtcdRequest request;
+    private final LockKeys lockKeys;
+
+    QueuedCalls(EtcdRequest request, LockKeys lockKeys) {
+        this.request = request;
+        this.lockKeys = lockKeys;
+    }
+
+    /** Creates or joins the key of a call. {@link #withToken} completes the result. */
+    Turn enqueue(Enqueue call, long random) {
+        String lock = KeyRange.text(call.getName());
+        request.sender().requireWrite(lock);
+        long lease = call.getLease() != 0
+                ? call.getLease()
+                : new LeaseRequests(request)
+                        .grant(0, DEFAULT_TTL_SECONDS, random)
+                        .getID();
+        LeaseRecord live = request.liveLease(lease);
+        if (live == null) {
+            throw EtcdError.LEASE_NOT_FOUND.exception();
+        }
+        String key = LockKeyNames.queueKey(lock, lease);
+        StoredKeyValue before = request.find(key);
+        if (before != null) {
+            request.requireUse(live);
+            requireQueueKey(key, before, lease);
+        }
+        if (before == null
+                || (call.hasValue() && !call.getValue().equals(before.getKv().getValue()))) {
+            PutRequest.Builder put = PutRequest.newBuilder()
+                    .setKey(KeyRange.bytes(key))
+                    .setValue(call.getValue())
+                    .setLease(lease);
+            RequestOp operation = RequestOp.newBuilder().setRequestPut(put).build();
+            new KeyTxn(request, lockKeys)
+                    .run(TxnRequest.newBuilder()
+                            .addCompare(Compare.newBuilder().setKey(put.getKey()))
+                            .addSuccess(operation)
+                            .addFailure(operation)
+                            .build());
+        }
+        StoredKeyValue.Builder stored = request.state().existing(key).toBuilder();
+        if (stored.getCallsCount() == MAX_CALLS) {
+            request.writes().replace(key, stored.clearCalls().build());
+        } else if (before == null || stored.getCallsCount() > 0) {
+            request.writes().replace(key, stored.addCalls(call.getCall()).build());
+        }
+        return turn(lock, lease, stored.getKv().getCreateRevision());
+    }
+
+    /** A key from a plain put has no place in the queue, so clients of other protocols would not wait for it. */
+    private static void requireQueueKey(String key, StoredKeyValue existing, long lease) {
+        if (existing.getRole() != Role.QUEUE_KEY && LockKeyNames.roleOfNew(key, lease) == Role.QUEUE_KEY) {
+            throw EtcdError.own(
+                            EtcdCode.FAILED_PRECONDITION,
+                            "the key of this lease for the lock " + LockKeyNames.lockName(key, Role.QUEUE_KEY)
+                                    + " exists and is no lock request; delete it, or use another lease")
+                    .exception();
+        }
+    }
+
+    /** Tells whether a call must still wait. {@link #withToken} completes the result. */
+    Turn checkTurn(QueuedCall call) {
+        String lock = KeyRange.text(call.getName());
+        request.sender().requireWrite(lock);
+        return turn(lock, call.getLease(), call.getCreateRevision());
+    }
+
+    private Turn turn(String lock, long lease, long createRevision) {
+        StoredKeyValue stored = request.find(LockKeyNames.queueKey(lock, lease));
+        if (stored == null
+                || stored.getKv().getCreateRevision() != createRevision
+                || request.liveLease(lease) == null) {
+            throw EtcdError.SESSION_EXPIRED.exception();
+        }
+        Turn.Builder turn = Turn.newBuilder()
+                .setKey(stored.getKv().getKey())
+                .setLease(lease)
+                .setCreateRevision(createRevision);
+        Map.Entry<Long, String> ahead = request.state().queue(lock).lowerEntry(createRevision);
+        if (ahead != null) {
+            return turn.setAhead(KeyRange.bytes(ahead.getValue())).build();
+        }
+        // As in etcd, any older key under the prefix counts, so that the services exclude all kinds of recipes.
+        new KeyReads(request)
+                .current(KeyRange.prefix(lock + "/")).stream()
+                        .filter(it -> it.getCreateRevision() < createRevision)
+                        .max(Comparator.comparingLong(KeyValue::getCreateRevision))
+                        .ifPresent(it -> turn.setAhead(it.getKey()));
+        return turn.build();
+    }
+
+    /** Adds the token if the call holds the lock. The lock table knows a new key only after the commit. */
+    static Turn withToken(EtcdState state, Turn turn) {
+        if (!turn.getAhead().isEmpty()) {
+            return turn;
+        }
+        StoredKeyValue stored = state.existing(KeyRange.text(turn.getKey()));
+        long token = stored.getRole() == Role.QUEUE_KEY
+                ? stored.getToken()
+                : state.revisions().getCurrent();
+        state.raiseRevision(token); // the client gets it as a revision
+        return turn.toBuilder().setToken(token).build();
+    }
+
+    EmptyResponse leave(QueuedCall call) {
+        String key = LockKeyNames.queueKey(KeyRange.text(call.getName()), call.getLease());
+        StoredKeyValue stored = request.find(key);
+        if (stored != null && stored.getCallsList().contains(call.getCall())) {
+            request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);
+            List<Long> others = stored.getCallsList().stream()
+                    .filter(it -> it != call.getCall())
+                    .toList();
+            if (others.isEmpty()) {
+                request.writes().write(key, null);
+            } else {
+                request.writes()
+                        .replace(
+                                key,
+                                stored.toBuilder()
+                                        .clearCalls()
+                                        .addAllCalls(others)
+                                        .build());
+            }
+        }
+        return EmptyResponse.getDefaultInstance();
+    }
+}

@@ -1,0 +1,372 @@
+package io.holdfast.etcd.server;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.DoorCaller;
+import io.holdfast.door.DoorClient;
+import io.holdfast.etcd.keyspace.EtcdCode;
+import io.holdfast.etcd.keyspace.EtcdError;
+import io.holdfast.etcd.keyspace.KeyRange;
+import io.holdfast.etcd.v1.EmptyResponse;
+import io.holdfast.etcd.v1.EtcdCommand;
+import io.holdfast.etcd.v1.EtcdReply;
+import io.holdfast.etcd.v1.Sender;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of a method, by gRPC or by JSON: passes its requests to a handler, and lets that submit commands and send
+ * responses. Counts all its memory for the connection. Used only by the thread of the connection.
+ */
+final class EtcdCall {
+    /** The way to the client. */
+    interface Transport {
+        /** Sends an encoded response. */
+        void send(ByteString response);
+
+        /** Ends the call, with an error unless that is null. */
+        void end(@Nullable EtcdError error);
+
+        /** {@return whether the client has read most of the responses} */
+        boolean isWritable();
+    }
+
+    /** Serves one call. It can end the call by throwing {@link EtcdError.Thrown}. */
+    interface Handler {
+        void onRequest(Message request);
+
+        /** Reports that the client sends no more requests. */
+        default void onRequestsEnded() {}
+
+        /** Reports that the client has read responses. */
+        default void onWritable() {}
+    }
+
+    /** The memory of a call, and of a command or response on its way, without the message. */
+    private static final int CALL_BYTES = 1024;
+
+    static final int MESSAGE_BYTES = 256;
+
+    /** etcd clients send a token without this scheme, and clients of the HTTP API with it. */
+    private static final String BEARER = "Bearer ";
+
+    private final EtcdConnection connection;
+    private final EtcdMethod method;
+    private final Transport transport;
+    private final String token;
+    private final boolean requiresLeader;
+    private final Handler handler;
+    private final List<Runnable> afterClose = new ArrayList<>(0);
+
+    private long countedBytes;
+    private int bufferedBytes;
+    private @Nullable Future<?> timeout;
+    private boolean hasRequest;
+    private boolean isClosed;
+
+    /**
+     * Starts a call.
+     *
+     * @param token the access token; empty if there is none
+     * @param requiresLeader whether the call must fail while the node has no leader
+     */
+    EtcdCall(EtcdConnection connection, EtcdMethod method, Transport transport, String token, boolean requiresLeader) {
+        this.connection = connection;
+        this.method = method;
+        this.transport = transport;
+        this.token = token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
+        this.requiresLeader = requiresLeader;
+        this.handler = method.handler().apply(this);
+        count(CALL_BYTES + token.length());
+    }
+
+    // ---- for the transport
+
+    /** Refuses the call at once if it cannot succeed, before its requests are read. */
+    void start() {
+        guarded(() -> {
+            if (requiresLeader && connection.node().cluster().leaderId().isEmpty()) {
+                throw EtcdError.NO_LEADER.exception();
+            }
+            if (method.kind() != EtcdMethod.Kind.ANONYMOUS) {
+                caller();
+            }
+            if (method.streamsResponses()) {
+                endIfLeaderIsLost();
+            }
+        });
+    }
+
+    EtcdMethod method() {
+        return method;
+    }
+
+    /** Refuses a request that cannot fit into a log entry. */
+    void checkSize(long requestBytes) {
+        if (requestBytes > connection.node().maxCommandBytes()) {
+            connection.limits().tooLarge();
+            throw EtcdError.TOO_LARGE.exception();
+        }
+    }
+
+    void onRequest(Message request) {
+        boolean isExpected = !hasRequest || method.streamsRequests();
+        hasRequest = true;
+        stopTimeout();
+        if (isExpected && !isClosed) {
+            handler.onRequest(request);
+        }
+    }
+
+    /** Reports how much of the next request has arrived. The rest must follow in time. */
+    void onBuffered(int bytes) {
+        count(bytes - bufferedBytes);
+        bufferedBytes = bytes;
+        if (timeout == null && !isClosed && (bytes > 0 || (!hasRequest && !method.streamsRequests()))) {
+            timeout = after(TimeUnit.SECONDS.toMillis(ProtocolDetector.TIMEOUT_SECONDS), () -> {
+                connection.limits().tooSlow();
+                fail(EtcdError.own(
+                        EtcdCode.INVALID_ARGUMENT,
+                        "the request did not arrive within " + ProtocolDetector.TIMEOUT_SECONDS + " s"));
+            });
+        }
+    }
+
+    private void stopTimeout() {
+        if (timeout != null) {
+            timeout.cancel(false);
+            timeout = null;
+        }
+    }
+
+    void onRequestsEnded() {
+        if (!hasRequest && !method.streamsRequests()) {
+            throw EtcdError.own(EtcdCode.INVALID_ARGUMENT, "the call has no request")
+                    .exception();
+        }
+        handler.onRequestsEnded();
+    }
+
+    void onWritable() {
+        if (!isClosed) {
+            guarded(handler::onWritable);
+        }
+    }
+
+    /** Frees what the call holds, because it has ended or its client has gone. */
+    void close() {
+        if (!isClosed) {
+            count(-countedBytes);
+            isClosed = true;
+            stopTimeout();
+            afterClose.forEach(Runnable::run);
+        }
+    }
+
+    /** Runs a step of the call, and ends the call if the step fails. */
+    void guarded(Runnable step) {
+        try {
+            step.run();
+        } catch (EtcdError.Thrown e) {
+            fail(e.error());
+        } catch (RuntimeException e) {
+            fail(EtcdError.own(EtcdCode.INTERNAL, "internal error: " + e));
+        }
+    }
+
+    // ---- for the handler
+
+    EtcdConnection connection() {
+        return connection;
+    }
+
+    boolean isClosed() {
+        return isClosed;
+    }
+
+    boolean isWritable() {
+        return transport.isWritable();
+    }
+
+    void whenClosed(Runnable cleanup) {
+        afterClose.add(cleanup);
+    }
+
+    /** Counts memory until the call is closed; a negative number frees it earlier. */
+    void count(long bytes) {
+        if (!isClosed) {
+            countedBytes += bytes;
+            connection.limits().add(bytes);
+        }
+    }
+
+    /** Runs a step later, unless the call is closed by then. */
+    Future<?> after(long millis, Runnable step) {
+        return connection.thread().schedule(() -> runIfOpen(step), millis, TimeUnit.MILLISECONDS);
+    }
+
+    /** Repeats a step until the call is closed. */
+    void every(long seconds, Runnable step) {
+        if (!isClosed) {
+            Future<?> task = connection
+                    .thread()
+                    .scheduleWithFixedDelay(() -> runIfOpen(step), seconds, seconds, TimeUnit.SECONDS);
+            whenClosed(() -> task.cancel(false));
+        }
+    }
+
+    void runIfOpen(Runnable step) {
+        if (!isClosed) {
+            guarded(step);
+        }
+    }
+
+    /** For a call that lasts long: ends it if it requires a leader and the node has lost its majority. */
+    void endIfLeaderIsLost() {
+        if (requiresLeader) {
+            every(1, () -> {
+                if (!connection.node().cluster().isServing()) {
+                    fail(EtcdError.NO_LEADER);
+                }
+            });
+        }
+    }
+
+    /** {@return the caller with its current permissions} Throws {@link EtcdError.Thrown} if it has none. */
+    DoorCaller caller() {
+        return client().caller().orElseThrow(EtcdError.INVALID_TOKEN::exception);
+    }
+
+    private DoorClient client() {
+        return connection.clientFor(token, method.name());
+    }
+
+    /** {@return whether the caller can read all keys of a range} If not, writes the refusal to the audit log. */
+    boolean checkRead(KeyRange range) {
+        DoorCaller caller = caller();
+        boolean canRead = caller.isAdministrator()
+                || caller.readable().stream()
+                        .anyMatch(prefix -> KeyRange.prefix(KeyRange.text(ByteString.copyFromUtf8(prefix)))
+                                .contains(range));
+        if (!canRead) {
+            client().auditRefusal(Optional.of(caller), method.name(), Map.of());
+        }
+        return canRead;
+    }
+
+    /** Submits a command, and answers the call with its reply. */
+    void answerWith(EtcdCommand.Builder command) {
+        submit(command, reply -> answer(reply.getRevision(), reply.getResponse()));
+    }
+
+    /** Submits a command, and ends the call if it fails. */
+    void submit(EtcdCommand.Builder command, Consumer<EtcdReply> onReply) {
+        submit(command, onReply, this::fail);
+    }
+
+    /** Submits a command. Exactly one of the two functions is called, also if the call is closed by then. */
+    void submit(EtcdCommand.Builder command, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
+        DoorClient client = client();
+        EtcdCommand built = command.build();
+        long bytes = MESSAGE_BYTES + 2L * built.getSerializedSize();
+        connection.limits().add(bytes);
+        var unused = client.submit(caller -> encode(built, caller), false)
+                .whenCompleteAsync(
+                        (encoded, unknown) -> guarded(() -> {
+                            connection.limits().add(-bytes);
+                            if (unknown != null) {
+                                connection.discard(client);
+                                onError.accept(EtcdError.TIMED_OUT);
+                            } else {
+                                onReply(client, reply(encoded), onReply, onError);
+                            }
+                        }),
+                        connection.thread());
+    }
+
+    private void onReply(DoorClient client, EtcdReply reply, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
+        if (reply.getCode() == 0) {
+            onReply.accept(reply);
+            return;
+        }
+        EtcdError error = new EtcdError(EtcdCode.of(reply.getCode()), reply.getError());
+        if (error.equals(EtcdError.DENIED)) {
+            client.auditRefusal(client.caller(), method.name(), Map.of());
+        } else if (error.equals(EtcdError.TOO_LARGE)) {
+            connection.limits().tooLarge();
+        }
+        onError.accept(error);
+    }
+
+    private static Bytes encode(EtcdCommand command, DoorCaller caller) {
+        if (caller.isAdministrator() && caller.name().isEmpty()) {
+            return Bytes.of(command.toByteArray());
+        }
+        Sender.Builder sender = Sender.newBuilder()
+                .setName(caller.name())
+                .setPrincipal(caller.principal())
+                .setIsAdministrator(caller.isAdministrator());
+        if (!caller.isAdministrator()) {
+            caller.readable().forEach(prefix -> sender.addReadable(ByteString.copyFromUtf8(prefix)));
+            caller.writable().forEach(prefix -> sender.addWritable(ByteString.copyFromUtf8(prefix)));
+        }
+        return Bytes.of(command.toBuilder().setSender(sender).build().toByteArray());
+    }
+
+    static EtcdReply reply(Bytes encoded) {
+        return parse(EtcdReply.parser(), KeyRange.bytes(encoded.latin1()));
+    }
+
+    /** Parses what the keyspace or the door has encoded. */
+    static <M> M parse(Parser<M> parser, ByteString encoded) {
+        try {
+            return parser.parseFrom(encoded);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a reply is damaged", e);
+        }
+    }
+
+    /** Sends a response, which has no header yet. Encoded messages can be joined, and the header is always field 1. */
+    void send(long revision, ByteString response) {
+        if (!isClosed) {
+            transport.send(EmptyResponse.newBuilder()
+                    .setHeader(connection.cluster().header(revision))
+                    .build()
+                    .toByteString()
+                    .concat(response));
+        }
+    }
+
+    /** Sends the last response. */
+    void answer(long revision, ByteString response) {
+        send(revision, response);
+        end(null);
+    }
+
+    void fail(EtcdError error) {
+        if (error.equals(EtcdError.NO_LEADER) && method.streamsResponses() && !requiresLeader) {
+            end(EtcdError.TIMED_OUT); // the Go client resumes its watches after this error, but not after "no leader"
+            return;
+        }
+        // etcd's Lock and Election services pass this error on without its code.
+        boolean losesCode =
+                error.equals(EtcdError.LEASE_NOT_FOUND) && !method.path().startsWith("/etcdserverpb.");
+        end(losesCode ? new EtcdError(EtcdCode.UNKNOWN, error.text()) : error);
+    }
+
+    void end(@Nullable EtcdError error) {
+        if (!isClosed) {
+            close();
+            transport.end(error);
+        }
+    }
+}

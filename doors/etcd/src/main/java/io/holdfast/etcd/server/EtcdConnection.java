@@ -1,0 +1,129 @@
+package io.holdfast.etcd.server;
+
+import io.holdfast.door.ConnectionLimits;
+import io.holdfast.door.DoorClient;
+import io.holdfast.door.DoorContext;
+import io.holdfast.etcd.keyspace.EtcdError;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** What the calls of one connection share. Used only by the thread of the connection. */
+final class EtcdConnection {
+    private final DoorContext node;
+    private final KeyWatches watches;
+    private final ClusterAnswers cluster;
+    private final Channel channel;
+    private final DoorClient client;
+    private final boolean hasTls;
+
+    // Calls with the same token share a client, so that a follower forwards their commands together.
+    private String lastToken = "";
+    private @Nullable DoorClient lastClient;
+
+    private boolean wasAuthenticated;
+
+    EtcdConnection(
+            DoorContext node,
+            KeyWatches watches,
+            ClusterAnswers cluster,
+            Channel channel,
+            DoorClient client,
+            boolean hasTls) {
+        this.node = node;
+        this.watches = watches;
+        this.cluster = cluster;
+        this.channel = channel;
+        this.client = client;
+        this.hasTls = hasTls;
+    }
+
+    DoorContext node() {
+        return node;
+    }
+
+    KeyWatches watches() {
+        return watches;
+    }
+
+    ClusterAnswers cluster() {
+        return cluster;
+    }
+
+    EventLoop thread() {
+        return channel.eventLoop();
+    }
+
+    ConnectionLimits limits() {
+        return client.limits();
+    }
+
+    boolean hasTls() {
+        return hasTls;
+    }
+
+    /** {@return whether the connection has shown valid credentials, or needs none} */
+    boolean wasAuthenticated() {
+        return wasAuthenticated || client.caller().isPresent();
+    }
+
+    /**
+     * Returns the client for the commands of a call.
+     *
+     * @param token the access token of the call; empty if it has none
+     * @param action the method, for the audit log
+     * @throws EtcdError.Thrown if the credentials do not suffice, or the node cannot check them
+     */
+    DoorClient clientFor(String token, String action) {
+        if (lastClient != null && token.equals(lastToken) && lastClient.caller().isPresent()) {
+            return lastClient;
+        }
+        DoorClient fork = forkIfPermissionsAreKnown();
+        boolean isValid =
+                (token.isEmpty() || fork.isOpen()) ? fork.caller().isPresent() : fork.login(Optional.empty(), token);
+        if (!isValid) {
+            client.auditRefusal(Optional.empty(), action, Map.of());
+            throw (token.isEmpty() ? EtcdError.NO_USER : EtcdError.INVALID_TOKEN).exception();
+        }
+        wasAuthenticated = true;
+        lastToken = token;
+        lastClient = fork;
+        return fork;
+    }
+
+    /** Stops sharing a client after a command with an unknown outcome, because all its later commands would fail. */
+    void discard(DoorClient broken) {
+        if (broken.equals(lastClient)) {
+            lastClient = null;
+        }
+    }
+
+    /**
+     * Checks that a password is an access token of a principal. The name {@code root} stands for any administrator.
+     *
+     * @throws EtcdError.Thrown if it is not
+     */
+    void authenticate(String name, String password, String action) {
+        DoorClient fork = forkIfPermissionsAreKnown();
+        if (fork.isOpen()) {
+            throw EtcdError.NO_AUTHENTICATION.exception();
+        }
+        if (!fork.login(Optional.empty(), password)
+                || fork.caller()
+                        .filter(it -> it.name().equals(name) || (name.equals("root") && it.isAdministrator()))
+                        .isEmpty()) {
+            client.auditRefusal(Optional.empty(), action, Map.of());
+            throw EtcdError.WRONG_PASSWORD.exception();
+        }
+        wasAuthenticated = true;
+    }
+
+    private DoorClient forkIfPermissionsAreKnown() {
+        if (!client.knowsPermissions()) {
+            throw EtcdError.NO_LEADER.exception();
+        }
+        return client.fork();
+    }
+}

@@ -1,0 +1,48 @@
+package io.holdfast.etcd.server;
+
+import io.holdfast.core.keyspace.KeyspaceType;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.DoorContext;
+import io.holdfast.door.FrontDoor;
+import io.holdfast.door.OpenDoor;
+import io.holdfast.etcd.keyspace.EtcdCode;
+import io.holdfast.etcd.keyspace.EtcdError;
+import io.holdfast.etcd.keyspace.EtcdKeyspace;
+
+/** The front door for etcd clients. */
+public final class EtcdDoor implements FrontDoor {
+    /** Creates the door, which has no state of its own. */
+    public EtcdDoor() {}
+
+    @Override
+    public KeyspaceType keyspace() {
+        return EtcdKeyspace.TYPE;
+    }
+
+    @Override
+    public String protocol() {
+        return "etcd";
+    }
+
+    @Override
+    public int portOffset() {
+        return 50;
+    }
+
+    /** Clients compare texts, so only a refusal that etcd does not have keeps the words of the node. */
+    @Override
+    public Bytes refuse(Refusal refusal, String message) {
+        EtcdError error = switch (refusal) {
+            case NOT_AUTHENTICATED -> EtcdError.INVALID_TOKEN;
+            case OVER_LIMIT -> message.contains("too large") ? EtcdError.TOO_LARGE : EtcdError.TOO_MANY_REQUESTS;
+            case UNAVAILABLE ->
+                message.contains("upgraded") ? EtcdError.own(EtcdCode.UNAVAILABLE, message) : EtcdError.NO_LEADER;
+        };
+        return error.toReply();
+    }
+
+    @Override
+    public OpenDoor open(DoorContext node) {
+        return new EtcdPort(node);
+    }
+}

@@ -1,0 +1,56 @@
+package io.holdfast.etcd.server;
+
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.DoorClient;
+import io.holdfast.door.DoorContext;
+import io.holdfast.door.OpenDoor;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
+import java.util.stream.Stream;
+
+/** Serves the etcd clients of one node. */
+final class EtcdPort implements OpenDoor {
+    private final DoorContext node;
+    private final KeyWatches watches;
+    private final ClusterAnswers cluster;
+
+    EtcdPort(DoorContext node) {
+        this.node = node;
+        this.watches = new KeyWatches(node);
+        this.cluster = new ClusterAnswers(node);
+    }
+
+    @Override
+    public void serve(Channel channel, DoorClient client) {
+        SslHandler tls = channel.pipeline().get(SslHandler.class);
+        if (tls != null) {
+            // gRPC clients require that the handshake names HTTP/2. An empty text continues without a protocol.
+            tls.engine()
+                    .setHandshakeApplicationProtocolSelector((engine, offered) -> Stream.of("h2", "http/1.1")
+                            .filter(offered::contains)
+                            .findFirst()
+                            .orElse(""));
+        }
+        channel.pipeline()
+                .addLast(
+                        new ProtocolDetector(new EtcdConnection(node, watches, cluster, channel, client, tls != null)));
+    }
+
+    @Override
+    public boolean hasSubscribers() {
+        return watches.hasWatches();
+    }
+
+    @Override
+    public void onMessage(Bytes revision) {
+        watches.onRevision(Long.parseLong(revision.latin1()));
+    }
+
+    /**
+     * Watches read the history, so they lose nothing. This can be the thread that applies entries, which must not read.
+     */
+    @Override
+    public void onMessagesLost() {
+        node.timer().execute(watches::catchUp);
+    }
+}

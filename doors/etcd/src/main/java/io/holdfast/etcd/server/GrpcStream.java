@@ -1,0 +1,242 @@
+package io.holdfast.etcd.server;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import io.holdfast.etcd.keyspace.EtcdCode;
+import io.holdfast.etcd.keyspace.EtcdError;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http2.DefaultHttp2DataFrame;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersFrame;
+import io.netty.handler.codec.http2.DefaultHttp2ResetFrame;
+import io.netty.handler.codec.http2.Http2DataFrame;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2HeadersFrame;
+import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
+import io.netty.util.AsciiString;
+import io.netty.util.ReferenceCountUtil;
+import java.util.HexFormat;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Carries one gRPC call over an HTTP/2 stream. Each message follows a flag byte and its length in four bytes. */
+final class GrpcStream extends ChannelInboundHandlerAdapter {
+    private static final AsciiString GRPC = AsciiString.cached("application/grpc");
+    private static final AsciiString OK = AsciiString.cached("200");
+    private static final AsciiString STATUS = AsciiString.cached("grpc-status");
+    private static final AsciiString TOKEN = AsciiString.cached("token");
+    private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
+    private static final int PREFIX_BYTES = 5;
+
+    /** Leaves room for the command around a request within the limit of 100 of the keyspace's parser. */
+    private static final int MAX_DEPTH = 90;
+
+    private final EtcdConnection connection;
+    private @Nullable EtcdCall call;
+
+    /** What has arrived of the next requests. On the heap, so that it needs no release. */
+    private ByteBuf unread = Unpooled.EMPTY_BUFFER;
+
+    private boolean hasStarted;
+    private boolean haveRequestsEnded;
+
+    GrpcStream(EtcdConnection connection) {
+        this.connection = connection;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object frame) {
+        if (frame instanceof Http2HeadersFrame first && !hasStarted && !isGrpc(first.headers())) {
+            context.pipeline().addLast(new Http2StreamFrameToHttpObjectCodec(true), new JsonGateway(connection, true));
+            context.fireChannelRead(frame).pipeline().remove(this);
+            return;
+        }
+        try {
+            if (frame instanceof Http2HeadersFrame headers) {
+                haveRequestsEnded = headers.isEndStream();
+                if (!hasStarted) {
+                    start(context.channel(), headers.headers());
+                }
+                read(Unpooled.EMPTY_BUFFER);
+            } else if (frame instanceof Http2DataFrame data) {
+                haveRequestsEnded = data.isEndStream();
+                read(data.content());
+            }
+        } finally {
+            ReferenceCountUtil.release(frame);
+        }
+    }
+
+    private static boolean isGrpc(Http2Headers headers) {
+        return AsciiString.of(headers.get(HttpHeaderNames.CONTENT_TYPE, "")).startsWith(GRPC);
+    }
+
+    private void start(Channel stream, Http2Headers headers) {
+        hasStarted = true;
+        Responses responses = new Responses(stream);
+        try {
+            call = new EtcdCall(
+                    connection,
+                    EtcdMethods.grpc(String.valueOf(headers.path())),
+                    responses,
+                    headers.get(TOKEN, headers.get(HttpHeaderNames.AUTHORIZATION, ""))
+                            .toString(),
+                    headers.contains(HAS_LEADER, "true", false));
+            call.start();
+        } catch (EtcdError.Thrown e) {
+            responses.end(e.error());
+        }
+    }
+
+    private void read(ByteBuf content) {
+        EtcdCall open = call;
+        if (open == null) {
+            return;
+        }
+        open.runIfOpen(() -> {
+            ByteBuf input = unread.isReadable() ? unread.writeBytes(content) : content;
+            while (!open.isClosed() && hasRequest(open, input)) {
+                int length = input.skipBytes(1).readInt();
+                open.onRequest(parse(open.method(), ByteBufUtil.getBytes(input.readSlice(length))));
+            }
+            if (!input.isReadable()) {
+                unread = Unpooled.EMPTY_BUFFER;
+            } else if (!unread.isReadable() || unread.readerIndex() > 0) {
+                unread = Unpooled.buffer(input.readableBytes()).writeBytes(input);
+            }
+            if (haveRequestsEnded && !open.isClosed()) {
+                open.onRequestsEnded();
+            }
+        });
+    }
+
+    private static boolean hasRequest(EtcdCall call, ByteBuf input) {
+        if (input.readableBytes() < PREFIX_BYTES) {
+            return false;
+        }
+        if (input.getByte(input.readerIndex()) != 0) {
+            throw EtcdError.own(EtcdCode.UNIMPLEMENTED, "compressed requests are not supported; switch compression off")
+                    .exception();
+        }
+        long length = input.getUnsignedInt(input.readerIndex() + 1);
+        call.checkSize(length);
+        return input.readableBytes() - PREFIX_BYTES >= length;
+    }
+
+    /** Drops unknown fields, because a later version could find a meaning in them when it replays the log. */
+    private static Message parse(EtcdMethod method, byte[] request) {
+        CodedInputStream input = CodedInputStream.newInstance(request);
+        input.setRecursionLimit(MAX_DEPTH);
+        try {
+            return DiscardUnknownFieldsParser.wrap(method.request().getParserForType())
+                    .parseFrom(input);
+        } catch (InvalidProtocolBufferException e) {
+            throw EtcdError.own(
+                            EtcdCode.INVALID_ARGUMENT,
+                            "the request is no valid "
+                                    + method.request().getDescriptorForType().getName() + ": " + e.getMessage())
+                    .exception();
+        }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        if (call != null) {
+            call.onBuffered(unread.capacity());
+        }
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext context) {
+        if (call != null && context.channel().isWritable()) {
+            call.onWritable();
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        if (call != null) {
+            call.close();
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        var unused = context.close();
+    }
+
+    private final class Responses implements EtcdCall.Transport {
+        private final Channel stream;
+        private boolean hasSentHeaders;
+
+        Responses(Channel stream) {
+            this.stream = stream;
+        }
+
+        @Override
+        public void send(ByteString response) {
+            if (!hasSentHeaders) {
+                var unused = stream.write(new DefaultHttp2HeadersFrame(headers()));
+                hasSentHeaders = true;
+            }
+            ByteBuf data = stream.alloc().buffer(PREFIX_BYTES + response.size());
+            data.writeByte(0).writeInt(response.size()).writeBytes(response.toByteArray());
+            int bytes = EtcdCall.MESSAGE_BYTES + response.size();
+            connection.limits().add(bytes);
+            var unused = stream.write(new DefaultHttp2DataFrame(data))
+                    .addListener(sent -> connection.limits().add(-bytes));
+            if (Objects.requireNonNull(call).method().streamsResponses()) {
+                stream.flush();
+            }
+        }
+
+        private static Http2Headers headers() {
+            return new DefaultHttp2Headers(false, 2).status(OK).set(HttpHeaderNames.CONTENT_TYPE, GRPC);
+        }
+
+        @Override
+        public void end(@Nullable EtcdError error) {
+            unread = Unpooled.EMPTY_BUFFER;
+            Http2Headers trailers = hasSentHeaders ? new DefaultHttp2Headers(false, 2) : headers();
+            trailers.setInt(STATUS, error == null ? 0 : error.code().number());
+            if (error != null) {
+                trailers.set("grpc-message", percentEncoded(error.text()));
+            }
+            var unused = stream.writeAndFlush(new DefaultHttp2HeadersFrame(trailers, true))
+                    .addListener(sent -> {
+                        if (!haveRequestsEnded && stream.isActive()) {
+                            var unusedToo = stream.writeAndFlush(new DefaultHttp2ResetFrame(Http2Error.NO_ERROR));
+                        }
+                    });
+        }
+
+        private static String percentEncoded(String text) {
+            StringBuilder encoded = new StringBuilder();
+            for (byte it : text.getBytes(UTF_8)) {
+                if (it >= ' ' && it <= '~' && it != '%') {
+                    encoded.append((char) it);
+                } else {
+                    encoded.append('%').append(HexFormat.of().withUpperCase().toHexDigits(it));
+                }
+            }
+            return encoded.toString();
+        }
+
+        @Override
+        public boolean isWritable() {
+            return stream.isWritable();
+        }
+    }
+}

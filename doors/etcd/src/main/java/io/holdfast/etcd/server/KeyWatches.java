@@ -1,0 +1,152 @@
+package io.holdfast.etcd.server;
+
+import io.holdfast.door.DoorContext;
+import io.holdfast.etcd.keyspace.EtcdKeyspace;
+import io.holdfast.etcd.keyspace.KeyRange;
+import io.holdfast.etcd.v1.HistoryRecord;
+import io.holdfast.etcd.v1.KeyEvent;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Wakes the watches of a node when their keys change. A watch reads its events from the replicated history, so it has
+ * only a position, however slow its client is. A watch that has read everything is <em>parked</em> here. Thread safe.
+ */
+final class KeyWatches {
+    /** The most revisions of one read, which delays the next log entry. */
+    private static final int PAGE = 256;
+
+    private final DoorContext node;
+    private final AtomicInteger open = new AtomicInteger();
+
+    // This object's lock guards the fields below.
+    private final Map<String, Set<KeyWatch>> parkedByKey = new HashMap<>();
+    private final Set<KeyWatch> parkedRanges = new LinkedHashSet<>();
+
+    /** No parked watch has an unsent event up to this revision. */
+    private long checked;
+
+    KeyWatches(DoorContext node) {
+        this.node = node;
+    }
+
+    /** Counts a watch before its first read, so that the node announces all later revisions. */
+    void add() {
+        open.incrementAndGet();
+    }
+
+    synchronized void remove(KeyWatch watch) {
+        open.decrementAndGet();
+        unpark(watch);
+    }
+
+    boolean hasWatches() {
+        return open.get() > 0;
+    }
+
+    EtcdKeyspace.History read(long from) {
+        return node.readHere(keyspace -> ((EtcdKeyspace) keyspace).history(from, PAGE));
+    }
+
+    /** Parks a watch that has read all revisions before one. Returns false if there are already later ones. */
+    synchronized boolean park(KeyWatch watch, long next) {
+        if (next <= checked) {
+            return false;
+        }
+        KeyRange range = watch.range();
+        (range.isOneKey() ? parkedByKey.computeIfAbsent(range.start(), it -> new LinkedHashSet<>()) : parkedRanges)
+                .add(watch);
+        return true;
+    }
+
+    private Set<KeyWatch> parkedLike(KeyWatch watch) {
+        return watch.range().isOneKey() ? parkedByKey.getOrDefault(watch.range().start(), Set.of()) : parkedRanges;
+    }
+
+    private void unpark(KeyWatch watch) {
+        Set<KeyWatch> parked = parkedLike(watch);
+        if (parked.contains(watch)
+                && parked.remove(watch)
+                && parked.isEmpty()
+                && watch.range().isOneKey()) {
+            parkedByKey.remove(watch.range().start());
+        }
+    }
+
+    /** {@return a revision up to which these watches have sent all events, and no later one; empty if one is behind} */
+    OptionalLong progress(Collection<KeyWatch> watches) {
+        catchUp();
+        synchronized (this) {
+            return watches.stream().allMatch(it -> parkedLike(it).contains(it))
+                    ? OptionalLong.of(checked)
+                    : OptionalLong.empty();
+        }
+    }
+
+    /** Receives a revision that this node has applied. */
+    void onRevision(long revision) {
+        synchronized (this) {
+            if (parkedByKey.isEmpty() && parkedRanges.isEmpty()) {
+                checked = Math.max(checked, revision);
+            }
+            if (revision <= checked) {
+                return;
+            }
+        }
+        catchUp();
+    }
+
+    /** Wakes the parked watches that have events in the revisions that were not checked yet. */
+    void catchUp() {
+        while (true) {
+            long from;
+            synchronized (this) {
+                from = checked + 1;
+            }
+            EtcdKeyspace.History history = read(from);
+            synchronized (this) {
+                if (from == checked + 1) {
+                    wake(from, history);
+                    if (!history.hasMore()) {
+                        return;
+                    }
+                }
+            }
+        }
+    }
+
+    private void wake(long from, EtcdKeyspace.History history) {
+        if (from <= history.dropped()) {
+            List<KeyWatch> all = new ArrayList<>(parkedRanges);
+            parkedByKey.values().forEach(all::addAll);
+            wake(all, from);
+        }
+        for (HistoryRecord revision : history.revisions()) {
+            for (KeyEvent event : revision.getEventsList()) {
+                String key = KeyRange.text(event.getKv().getKey());
+                List<KeyWatch> affected = new ArrayList<>(parkedByKey.getOrDefault(key, Set.of()));
+                for (KeyWatch watch : parkedRanges) {
+                    if (watch.range().contains(key)) {
+                        affected.add(watch);
+                    }
+                }
+                wake(affected, revision.getRevision());
+            }
+        }
+        checked = Math.max(checked, history.through());
+    }
+
+    private void wake(List<KeyWatch> watches, long from) {
+        for (KeyWatch watch : watches) {
+            unpark(watch);
+            watch.wake(from);
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package io.holdfast.etcd.server;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.DoorContext;
+import io.holdfast.etcd.keyspace.EtcdError;
+import io.holdfast.etcd.keyspace.KeyRange;
+import io.holdfast.etcd.v1.CampaignRequest;
+import io.holdfast.etcd.v1.CampaignResponse;
+import io.holdfast.etcd.v1.DeleteRangeRequest;
+import io.holdfast.etcd.v1.Enqueue;
+import io.holdfast.etcd.v1.EtcdCommand;
+import io.holdfast.etcd.v1.EtcdReply;
+import io.holdfast.etcd.v1.KeyEvent;
+import io.holdfast.etcd.v1.LeaderKey;
+import io.holdfast.etcd.v1.LockRequest;
+import io.holdfast.etcd.v1.LockResponse;
+import io.holdfast.etcd.v1.QueuedCall;
+import io.holdfast.etcd.v1.Turn;
+import io.holdfast.etcd.v1.UnlockRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Serves {@code Lock} and {@code Campaign}: enters the queue, and waits until the key ahead or its own key is deleted.
+ * It then asks the leader again, because this node can be behind and the lease can have ended since.
+ */
+final class LockCall {
+    /** How often, a second apart, the node tries to take a cancelled call out of the queue. */
+    private static final int MAX_LEAVE_ATTEMPTS = 60;
+
+    /** The pause if no key is ahead and the lock table has not granted the lock yet. */
+    private static final int RETRY_MILLIS = 100;
+
+    private final EtcdCall call;
+    private final Function<Turn, Message> response;
+    private final QueuedCall.Builder queued;
+    private final List<KeyWatch> watches = new ArrayList<>(0);
+
+    /** Whether the call can have a place in the queue of which its client does not know. */
+    private boolean mustLeave;
+
+    private LockCall(EtcdCall call, Enqueue.Builder enqueue, Function<Turn, Message> response) {
+        this.call = call;
+        this.response = response;
+        this.queued = QueuedCall.newBuilder()
+                .setName(enqueue.getName())
+                .setLease(enqueue.getLease())
+                .setCall(enqueue.getCall());
+    }
+
+    static void lock(EtcdCall call, LockRequest request) {
+        start(
+                call,
+                Enqueue.newBuilder().setName(request.getName()).setLease(request.getLease()),
+                turn -> LockResponse.newBuilder().setKey(turn.getKey()).build());
+    }
+
+    static void campaign(EtcdCall call, CampaignRequest request) {
+        LeaderKey.Builder leader = LeaderKey.newBuilder().setName(request.getName());
+        start(
+                call,
+                Enqueue.newBuilder()
+                        .setName(request.getName())
+                        .setLease(request.getLease())
+                        .setValue(request.getValue()),
+                turn -> CampaignResponse.newBuilder()
+                        .setLeader(leader.setKey(turn.getKey())
+                                .setRev(turn.getCreateRevision())
+                                .setLease(turn.getLease()))
+                        .build());
+    }
+
+    static void unlock(EtcdCall call, UnlockRequest request) {
+        call.submit(
+                EtcdCommand.newBuilder()
+                        .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(request.getKey())),
+                reply -> call.answer(reply.getRevision(), ByteString.EMPTY));
+    }
+
+    /** {@return a positive number for the id of a lease or call} It is no secret: permissions protect a lease. */
+    static long randomId() {
+        return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+    }
+
+    private static void start(EtcdCall call, Enqueue.Builder enqueue, Function<Turn, Message> response) {
+        LockCall lock = new LockCall(call, enqueue.setCall(randomId()), response);
+        call.count(8L * enqueue.getName().size());
+        call.whenClosed(lock::onClosed);
+        EtcdCommand.Builder command = EtcdCommand.newBuilder().setEnqueue(enqueue);
+        call.submit(
+                enqueue.getLease() == 0 ? command.setRandom(randomId()) : command, lock::onEnqueued, lock::onRefused);
+    }
+
+    private void onEnqueued(EtcdReply reply) {
+        Turn turn = EtcdCall.parse(Turn.parser(), reply.getResponse());
+        queued.setLease(turn.getLease()).setCreateRevision(turn.getCreateRevision());
+        mustLeave = true;
+        if (call.isClosed()) {
+            onClosed();
+            return;
+        }
+        if (turn.getToken() == 0) {
+            call.endIfLeaderIsLost();
+        }
+        onTurn(reply);
+    }
+
+    private void onRefused(EtcdError error) {
+        mustLeave = error.equals(EtcdError.TIMED_OUT);
+        if (call.isClosed()) {
+            onClosed();
+        }
+        call.fail(error);
+    }
+
+    private void onTurn(EtcdReply reply) {
+        Turn turn = EtcdCall.parse(Turn.parser(), reply.getResponse());
+        if (turn.getToken() != 0) {
+            mustLeave = false;
+            call.answer(turn.getToken(), response.apply(turn).toByteString());
+        } else if (turn.getAhead().isEmpty()) {
+            var unused = call.after(RETRY_MILLIS, this::checkTurn);
+        } else {
+            awaitDeletion(turn.getAhead(), reply.getRevision());
+            awaitDeletion(turn.getKey(), reply.getRevision());
+        }
+    }
+
+    private void awaitDeletion(ByteString key, long after) {
+        watches.add(new KeyWatch(
+                call,
+                KeyRange.of(key, ByteString.EMPTY),
+                after + 1,
+                (revision, events) -> {
+                    if (events.stream().anyMatch(it -> it.getType() == KeyEvent.Type.DELETE)) {
+                        checkTurn();
+                    }
+                },
+                oldest -> checkTurn()));
+    }
+
+    private void checkTurn() {
+        closeWatches();
+        call.submit(EtcdCommand.newBuilder().setCheckTurn(queued), reply -> call.runIfOpen(() -> onTurn(reply)));
+    }
+
+    private void closeWatches() {
+        watches.forEach(KeyWatch::close);
+        watches.clear();
+    }
+
+    private void onClosed() {
+        closeWatches();
+        if (mustLeave) {
+            mustLeave = false;
+            EtcdCommand command = EtcdCommand.newBuilder().setLeaveQueue(queued).build();
+            leave(call.connection().node(), Bytes.of(command.toByteArray()), 1);
+        }
+    }
+
+    /** The door sends this itself, because the connection or the permissions of the client can have ended. */
+    private static void leave(DoorContext node, Bytes command, int attempt) {
+        var unused = node.submit(command).whenComplete((reply, unknown) -> {
+            if ((unknown != null || EtcdCall.reply(reply).getCode() != 0) && attempt < MAX_LEAVE_ATTEMPTS) {
+                var unusedToo = node.timer().schedule(() -> leave(node, command, attempt + 1), 1, TimeUnit.SECONDS);
+            }
+        });
+    }
+}

@@ -1,0 +1,223 @@
+package io.holdfast.etcd.server;
+
+import com.google.protobuf.Message;
+import io.holdfast.etcd.keyspace.EtcdError;
+import io.holdfast.etcd.keyspace.KeyRange;
+import io.holdfast.etcd.v1.EmptyRequest;
+import io.holdfast.etcd.v1.EtcdCommand;
+import io.holdfast.etcd.v1.KeyEvent;
+import io.holdfast.etcd.v1.RevisionsRecord;
+import io.holdfast.etcd.v1.WatchCreateRequest;
+import io.holdfast.etcd.v1.WatchRequest;
+import io.holdfast.etcd.v1.WatchResponse;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Serves {@code Watch}: many watches on one stream. Each response contains the events of one revision, and its header
+ * has that revision, because some clients resume after the revision in the header.
+ */
+final class WatchStream implements EtcdCall.Handler {
+    /** The id in a response that is for no single watch. */
+    private static final long NO_WATCH = -1;
+
+    private static final String DENIED = "rpc error: code = PermissionDenied desc = " + EtcdError.DENIED.text();
+
+    /** More often than in etcd, because the history is shorter. */
+    private static final int PROGRESS_SECONDS = 10;
+
+    private static final int PROGRESS_RETRY_MILLIS = 10;
+
+    private final EtcdCall call;
+    private final Map<Long, KeyWatch> watches = new LinkedHashMap<>();
+
+    /** The watches that have asked for regular reports of their progress. */
+    private final Set<Long> reporting = new LinkedHashSet<>();
+
+    /** Requests are answered in their order, so those behind a command wait here. */
+    private final Deque<WatchRequest> waiting = new ArrayDeque<>();
+
+    private boolean isBusy;
+    private boolean hasProgressTimer;
+    private long nextId;
+
+    /** The revision that the next answer to a progress request must reach; 0 if none is due. */
+    private long progressWanted;
+
+    WatchStream(EtcdCall call) {
+        this.call = call;
+        call.whenClosed(() -> watches.values().forEach(KeyWatch::close));
+    }
+
+    @Override
+    public void onRequest(Message request) {
+        call.count(EtcdCall.MESSAGE_BYTES + request.getSerializedSize());
+        waiting.add((WatchRequest) request);
+        serveWaiting();
+    }
+
+    @Override
+    public void onWritable() {
+        watches.values().forEach(KeyWatch::onWritable);
+    }
+
+    private void serveWaiting() {
+        while (!isBusy && !waiting.isEmpty() && !call.isClosed()) {
+            WatchRequest request = waiting.remove();
+            call.count(-(EtcdCall.MESSAGE_BYTES + request.getSerializedSize()));
+            switch (request.getRequestCase()) {
+                case CREATE_REQUEST -> askLeader(now -> create(request.getCreateRequest(), now));
+                case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId(), WatchResponse.newBuilder());
+                case PROGRESS_REQUEST -> askLeader(now -> wantProgress(now.getCurrent()));
+                case REQUEST_NOT_SET -> {} // etcd ignores it too
+            }
+        }
+    }
+
+    /** This node can be behind. A watch from "now" must not show a change that its client has already seen answered. */
+    private void askLeader(Consumer<RevisionsRecord> then) {
+        isBusy = true;
+        call.submit(
+                EtcdCommand.newBuilder().setRevisions(EmptyRequest.getDefaultInstance()),
+                reply -> call.runIfOpen(() -> {
+                    isBusy = false;
+                    then.accept(EtcdCall.parse(RevisionsRecord.parser(), reply.getResponse()));
+                    serveWaiting();
+                }));
+    }
+
+    private void create(WatchCreateRequest request, RevisionsRecord now) {
+        KeyRange range = KeyRange.of(
+                request.getKey().isEmpty() ? KeyRange.bytes("\0") : request.getKey(), request.getRangeEnd());
+        WatchResponse.Builder created = WatchResponse.newBuilder().setCreated(true);
+        String refusal = refusal(range, request.getWatchId());
+        if (!refusal.isEmpty()) {
+            send(
+                    now.getCurrent(),
+                    created.setWatchId(NO_WATCH).setCanceled(true).setCancelReason(refusal));
+            return;
+        }
+        long id = request.getWatchId() != 0 ? request.getWatchId() : unusedId();
+        send(now.getCurrent(), created.setWatchId(id));
+        long from = request.getStartRevision() != 0 ? request.getStartRevision() : now.getCurrent() + 1;
+        if (from < Math.max(1, now.getCompacted())) {
+            send(now.getCurrent(), compacted(Math.max(1, now.getCompacted())).setWatchId(id));
+        } else if (!call.isClosed()) {
+            start(id, range, from, request);
+        }
+    }
+
+    private String refusal(KeyRange range, long id) {
+        if (!call.checkRead(range)) {
+            return DENIED;
+        }
+        if (range.isEmpty()) {
+            return "mvcc: watcher range is empty";
+        }
+        return id != 0 && watches.containsKey(id) ? "mvcc: duplicate watch ID provided on the WatchStream" : "";
+    }
+
+    private long unusedId() {
+        while (watches.containsKey(nextId)) {
+            nextId++;
+        }
+        return nextId++;
+    }
+
+    private void start(long id, KeyRange range, long from, WatchCreateRequest request) {
+        View view = new View(
+                !request.getFiltersList().contains(WatchCreateRequest.Filter.NOPUT),
+                !request.getFiltersList().contains(WatchCreateRequest.Filter.NODELETE),
+                request.getPrevKv());
+        watches.put(
+                id,
+                new KeyWatch(
+                        call,
+                        range,
+                        from,
+                        (revision, events) -> sendEvents(id, range, revision, view.of(events)),
+                        oldest -> cancel(id, compacted(oldest))));
+        if (request.getProgressNotify()) {
+            reporting.add(id);
+            if (!hasProgressTimer) {
+                hasProgressTimer = true;
+                call.every(PROGRESS_SECONDS, this::reportProgress);
+            }
+        }
+    }
+
+    /** What a watch shows of the events. */
+    private record View(boolean hasPuts, boolean hasDeletes, boolean hasPrevious) {
+        List<KeyEvent> of(List<KeyEvent> events) {
+            return events.stream()
+                    .filter(it -> it.getType() == KeyEvent.Type.PUT ? hasPuts : hasDeletes)
+                    .map(it -> hasPrevious ? it : it.toBuilder().clearPrevKv().build())
+                    .toList();
+        }
+    }
+
+    private void sendEvents(long id, KeyRange range, long revision, List<KeyEvent> events) {
+        if (!call.checkRead(range)) {
+            cancel(id, WatchResponse.newBuilder().setCancelReason(DENIED));
+        } else if (!events.isEmpty()) {
+            send(revision, WatchResponse.newBuilder().setWatchId(id).addAllEvents(events));
+        }
+    }
+
+    private static WatchResponse.Builder compacted(long oldest) {
+        return WatchResponse.newBuilder().setCanceled(true).setCompactRevision(oldest);
+    }
+
+    private void cancel(long id, WatchResponse.Builder response) {
+        KeyWatch watch = watches.remove(id);
+        if (watch != null) {
+            watch.close();
+            reporting.remove(id);
+            send(
+                    call.connection().cluster().localRevision(),
+                    response.setWatchId(id).setCanceled(true));
+        }
+    }
+
+    private void wantProgress(long revision) {
+        boolean isFirst = progressWanted == 0;
+        progressWanted = revision;
+        if (isFirst) {
+            answerProgress();
+        }
+    }
+
+    private void answerProgress() {
+        OptionalLong reached = call.connection().watches().progress(watches.values());
+        if (reached.orElse(0) >= progressWanted) {
+            progressWanted = 0;
+            send(reached.orElseThrow(), WatchResponse.newBuilder().setWatchId(NO_WATCH));
+        } else {
+            var unused = call.after(PROGRESS_RETRY_MILLIS, this::answerProgress);
+        }
+    }
+
+    private void reportProgress() {
+        for (long id : reporting) {
+            KeyWatch watch = watches.get(id);
+            if (watch != null && call.isWritable()) {
+                call.connection()
+                        .watches()
+                        .progress(List.of(watch))
+                        .ifPresent(revision ->
+                                send(revision, WatchResponse.newBuilder().setWatchId(id)));
+            }
+        }
+    }
+
+    private void send(long revision, WatchResponse.Builder response) {
+        call.send(revision, response.build().toByteString());
+    }
+}

@@ -1,0 +1,558 @@
+package io.holdfast.etcd.keyspace;
+
+import static io.holdfast.etcd.keyspace.EtcdTable.SECOND;
+import static io.holdfast.etcd.keyspace.KeyRange.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Event;
+import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.Limit;
+import io.holdfast.core.view.HoldView;
+import io.holdfast.etcd.v1.CompactionRequest;
+import io.holdfast.etcd.v1.Compare;
+import io.holdfast.etcd.v1.DeleteRangeRequest;
+import io.holdfast.etcd.v1.EmptyRequest;
+import io.holdfast.etcd.v1.Enqueue;
+import io.holdfast.etcd.v1.EtcdCommand;
+import io.holdfast.etcd.v1.EtcdReply;
+import io.holdfast.etcd.v1.KeyValue;
+import io.holdfast.etcd.v1.LeaseGrantRequest;
+import io.holdfast.etcd.v1.LeaseId;
+import io.holdfast.etcd.v1.LeaseLeasesResponse;
+import io.holdfast.etcd.v1.LeaseResponse;
+import io.holdfast.etcd.v1.LeaseTimeToLiveRequest;
+import io.holdfast.etcd.v1.PutRequest;
+import io.holdfast.etcd.v1.QueuedCall;
+import io.holdfast.etcd.v1.RangeRequest;
+import io.holdfast.etcd.v1.RangeResponse;
+import io.holdfast.etcd.v1.RequestOp;
+import io.holdfast.etcd.v1.Sender;
+import io.holdfast.etcd.v1.Turn;
+import io.holdfast.etcd.v1.TxnRequest;
+import io.holdfast.etcd.v1.TxnResponse;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** What differs from etcd or is hidden from its clients. {@code EtcdComparisonIT} covers what is the same. */
+class EtcdKeyspaceTest {
+    private static final String DENIED = EtcdError.DENIED.text();
+
+    private final EtcdTable store = new EtcdTable();
+
+    // ---- one name is one lock
+
+    @Test
+    void the_revision_of_a_key_that_finds_its_lock_free_is_its_token() {
+        grant(10, 60);
+
+        long revision = store.run(createIfMissing("job/a", 10)).getRevision();
+
+        HoldView hold = store.holders("job").getFirst();
+        assertThat(hold.token().value()).isEqualTo(revision);
+        assertThat(hold.owner()).hasToString("etcd:a");
+        assertThat(hold.remainingNanos()).isEqualTo(60 * SECOND);
+    }
+
+    @Test
+    void a_queue_key_sees_a_gate_until_the_other_clients_ahead_are_done() {
+        grant(10, 60);
+        store.apply(store.acquire("job", "java"));
+        EtcdCommand.Builder lock = createIfMissing("job/a", 10);
+        lock.getTxnBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(prefix("job/")));
+
+        EtcdReply reply = store.run(lock);
+
+        List<KeyValue> seen = EtcdTable.parse(TxnResponse.parser(), reply.getResponse())
+                .getResponses(1)
+                .getResponseRange()
+                .getKvsList();
+        assertThat(seen).extracting(it -> it.getValue().toStringUtf8()).containsExactly("holdfast:java", "");
+        assertThat(seen.get(0).getCreateRevision()).isLessThan(reply.getRevision());
+        assertThat(seen.get(1).getCreateRevision()).isEqualTo(reply.getRevision());
+        store.apply(store.acquire("job", "later"), store.release("job", "java"));
+        assertThat(keys("job/")).containsExactly("job/a");
+        store.run(delete("job/a"));
+        assertThat(store.holders("job").getFirst().owner()).hasToString("later");
+    }
+
+    @Test
+    void clients_cannot_change_a_gate() {
+        grant(10, 60);
+        store.apply(store.acquire("job", "java"));
+        store.run(createIfMissing("job/a", 10));
+        String gate = keys("job/").getFirst();
+
+        assertThat(store.run(put(gate, "", 0)).getError()).contains("stands for other clients of the lock job");
+        store.run(command()
+                .setDeleteRange(
+                        DeleteRangeRequest.newBuilder().setKey(bytes("job/")).setRangeEnd(bytes("job0"))));
+
+        assertThat(keys("job/")).containsExactly(gate);
+        store.apply(store.release("job", "java"));
+        assertThat(keys("job/")).isEmpty();
+    }
+
+    @Test
+    void a_single_key_fails_its_comparison_while_the_lock_is_in_use() {
+        grant(10, 60);
+        store.apply(store.acquire("job", "java"));
+
+        assertThat(store.run(createIfMissing("job", 10), TxnResponse.parser()).getSucceeded())
+                .isFalse();
+        assertThat(keys("job")).containsExactly("job");
+        store.apply(store.release("job", "java"));
+        assertThat(store.run(createIfMissing("job", 10), TxnResponse.parser()).getSucceeded())
+                .isTrue();
+        assertThat(store.holders("job").getFirst().owner()).hasToString("etcd-key:a");
+    }
+
+    @Test
+    void a_plain_put_and_a_key_without_a_valid_lock_name_are_no_locks() {
+        grant(10, 60);
+
+        store.run(put("job/a", "", 10));
+        store.run(createIfMissing("jo\nb/a", 10));
+
+        assertThat(store.table.lockCount()).isZero();
+        assertThat(store.run(enqueue("job", 10, 1)).getError()).contains("is no lock request");
+        assertThat(store.run(enqueue("jo\nb", 10, 1), Turn.parser()).getToken()).isPositive();
+    }
+
+    @Test
+    void a_txn_cannot_create_two_keys_for_one_lock() {
+        grant(10, 60);
+        EtcdCommand.Builder both = createIfMissing("job/a", 10)
+                .mergeFrom(createIfMissing("job", 10).build());
+
+        assertThat(store.run(both).getError()).contains("two keys for the lock job");
+    }
+
+    @Test
+    void a_revocation_deletes_the_key_and_leaves_the_lease() {
+        grant(10, 60);
+        store.run(createIfMissing("job/a", 10));
+        store.run(put("job-data", "", 10));
+        HoldView hold = store.holders("job").getFirst();
+
+        store.apply(new Command.Revoke(hold.name(), hold.token(), store.request(), 0, "stuck", "ops"));
+
+        assertThat(keys("job")).containsExactly("job-data");
+    }
+
+    // ---- the Lock service
+
+    @Test
+    void a_waiting_call_gets_a_token_above_that_of_the_client_ahead() {
+        grant(10, 60);
+        store.apply(store.acquire("job", "first"), store.acquire("job", "second"));
+        Turn waiting = store.run(enqueue("job", 10, 1), Turn.parser());
+        store.apply(store.release("job", "first"));
+        long second = store.holders("job").getFirst().token().value();
+
+        assertThat(store.run(check("job", waiting), Turn.parser()).getToken()).isZero();
+        store.apply(store.release("job", "second"));
+
+        assertThat(store.run(check("job", waiting), Turn.parser()).getToken())
+                .isGreaterThan(second)
+                .isEqualTo(store.holders("job").getFirst().token().value());
+    }
+
+    @Test
+    void a_cancelled_call_keeps_the_key_that_a_repeated_call_uses() {
+        grant(10, 60);
+        store.run(enqueue("job", 10, 1));
+        store.run(enqueue("job", 10, 2));
+
+        store.run(leave("job", 10, 2));
+        store.run(leave("job", 10, 2));
+        assertThat(keys("job/")).containsExactly("job/a");
+        store.run(leave("job", 10, 1));
+        assertThat(keys("job/")).isEmpty();
+
+        store.run(createIfMissing("job/a", 10));
+        store.run(enqueue("job", 10, 3));
+        store.run(leave("job", 10, 3));
+        assertThat(keys("job/")).as("the key of a txn").containsExactly("job/a");
+    }
+
+    // ---- leases
+
+    @Test
+    void a_lease_expires_at_its_deadline_and_not_before() {
+        grant(10, 5);
+        store.run(createIfMissing("job/a", 10));
+        store.pass(3 * SECOND);
+        store.run(keepAlive(10));
+
+        store.pass(5 * SECOND - 1);
+        assertThat(store.holders("job")).hasSize(1);
+        assertThat(store.table.nextDeadlineNanos()).hasValue(8 * SECOND);
+        store.pass(1);
+
+        assertThat(store.table.lockCount()).isZero();
+        assertThat(store.keyspace().bytes()).isZero();
+    }
+
+    @Test
+    void the_longest_lease_does_not_overflow_in_an_old_cluster() {
+        store.pass(Long.MAX_VALUE / 2);
+        grant(10, 9_000_000_000L);
+        store.pass(SECOND);
+
+        assertThat(store.run(keepAlive(10), LeaseResponse.parser()).getTTL()).isEqualTo(9_000_000_000L);
+    }
+
+    @Test
+    void a_waiter_that_expires_with_the_holder_is_not_granted() {
+        grant(10, 5);
+        grant(11, 5);
+        store.run(createIfMissing("job/a", 10));
+        store.run(createIfMissing("job/b", 11));
+        store.nowNanos += 5 * SECOND;
+
+        assertThat(store.apply().events()).hasSize(2).noneMatch(Event.Acquired.class::isInstance);
+    }
+
+    @Test
+    void one_entry_expires_a_limited_number_of_keys_and_a_due_lease_counts_as_expired() {
+        grant(10, 5);
+        grant(11, 6);
+        putMany("many/", KeyTxn.MAX_KEYS_PER_LEASE, 10);
+        Turn turn = store.run(enqueue("job", 11, 1), Turn.parser());
+        assertThat(store.run(put("one-more", "", 10)).getError()).contains("at most 10000 keys");
+        store.nowNanos += 6 * SECOND;
+
+        List<Outcome> outcomes = store.apply(EtcdTable.command(check("job", turn)), EtcdTable.command(keepAlive(11)))
+                .outcomes();
+
+        assertThat(store.holders("job")).as("the next entry expires it").hasSize(1);
+        assertThat(EtcdTable.reply(outcomes.get(0)).getError()).isEqualTo(EtcdError.SESSION_EXPIRED.text());
+        assertThat(EtcdTable.parse(
+                                LeaseResponse.parser(),
+                                EtcdTable.reply(outcomes.get(1)).getResponse())
+                        .getTTL())
+                .isZero();
+        assertThat(keys("")).isEmpty();
+    }
+
+    // ---- limits
+
+    @Test
+    void a_txn_that_a_limit_stops_changes_nothing() {
+        grant(10, 60);
+        store.apply(store.acquire("job", "java"));
+        putMany("many/", 20_000, 0);
+        String digest = Long.toHexString(store.keyspace().digest());
+        EtcdCommand.Builder txn = createIfMissing("job/a", 10);
+        txn.getTxnBuilder()
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
+                                .setKey(bytes("many/"))
+                                .setRangeEnd(bytes("many0"))));
+
+        assertThat(store.run(txn).getError()).contains("units of work", "nothing was changed");
+
+        assertThat(Long.toHexString(store.keyspace().digest())).isEqualTo(digest);
+        assertThat(store.table.waiterCount()).isZero();
+    }
+
+    @Test
+    void a_full_store_refuses_new_data_but_renews_and_releases() {
+        grant(10, 60);
+        store.run(createIfMissing("job/a", 10));
+        IntStream.range(0, 40).forEach(i -> store.run(put("large/" + i, "x".repeat(250_000), 0)));
+        store.apply(new Command.SetLimit(Limit.STORE_MIB, 16, store.request()));
+
+        assertThat(store.run(put("new", "", 0)).getError()).isEqualTo(EtcdError.NO_SPACE.text());
+        assertThat(store.run(grantCommand(11, 60)).getError()).isEqualTo(EtcdError.NO_SPACE.text());
+        assertThat(store.run(createIfMissing("other/a", 10)).getCode()).isEqualTo(EtcdCode.RESOURCE_EXHAUSTED.number());
+        assertThat(store.run(keepAlive(10)).getError()).isEmpty();
+        assertThat(store.run(delete("job/a")).getError()).isEmpty();
+        assertThat(store.table.lockCount()).isZero();
+    }
+
+    @Test
+    void the_limits_of_locks_apply_to_lock_keys() {
+        grant(10, 60);
+        store.apply(new Command.SetLimit(Limit.LOCKS, 1, store.request()), store.acquire("job", "java"));
+
+        Outcome outcome = store.apply(EtcdTable.command(createIfMissing("other/a", 10)))
+                .outcomes()
+                .getFirst();
+
+        assertThat(EtcdTable.reply(outcome).getError()).contains("at most 1 ");
+        assertThat(((Outcome.KeyspaceReply) outcome).isOverLimit()).isTrue();
+        assertThat(keys("")).isEmpty();
+    }
+
+    @Test
+    void the_history_keeps_a_limited_number_of_revisions_and_bytes() {
+        long first = store.run(put("key", "", 0)).getRevision();
+        IntStream.range(0, EtcdState.MAX_REVISIONS).forEach(i -> store.run(put("key", "", 0)));
+
+        assertThat(store.keyspace().history(0, Integer.MAX_VALUE).dropped()).isEqualTo(first);
+        assertThat(store.run(command().setRange(prefix("key").setRevision(first)))
+                        .getError())
+                .isEqualTo(EtcdError.COMPACTED.text());
+        assertThat(store.keyspace().changeCount()).isEqualTo(EtcdState.MAX_REVISIONS + 2);
+        IntStream.range(0, 50).forEach(i -> store.run(put("key", "x".repeat(200_000), 0)));
+        assertThat(store.keyspace().history(0, Integer.MAX_VALUE).revisions()).hasSizeBetween(10, 21);
+    }
+
+    // ---- permissions
+
+    @Test
+    void a_range_must_be_inside_one_prefix_in_both_branches() {
+        Sender shop = sender("shop", "orders/");
+        EtcdCommand.Builder otherBranch = createIfMissing("orders/1", 0).setSender(shop);
+        otherBranch.getTxnBuilder().addFailure(RequestOp.newBuilder().setRequestRange(prefix("stock/")));
+
+        assertThat(store.run(command().setSender(shop).setRange(prefix("orders/")))
+                        .getError())
+                .isEmpty();
+        assertThat(List.of(
+                        command().setRange(prefix("orders")),
+                        command().setRange(prefix("orders/").setRangeEnd(bytes("\0"))),
+                        put("stock/1", "", 0),
+                        delete("stock/1"),
+                        command().setCompact(CompactionRequest.newBuilder().setRevision(1)),
+                        otherBranch))
+                .allSatisfy(it ->
+                        assertThat(store.run(it.setSender(shop)).getError()).isEqualTo(DENIED));
+    }
+
+    @Test
+    void the_permission_for_a_key_is_not_one_for_the_lock_above_it() {
+        Sender shop = sender("shop", "orders/");
+        store.run(grantCommand(10, 60).setSender(shop));
+        grant(11, 60);
+        store.run(createIfMissing("orders/b", 11));
+
+        assertThat(List.of(
+                        createIfMissing("orders/a", 10),
+                        enqueue("orders", 10, 1),
+                        delete("orders/b"),
+                        put("orders/b", "", 0),
+                        revoke(11)))
+                .allSatisfy(it ->
+                        assertThat(store.run(it.setSender(shop)).getError()).isEqualTo(DENIED));
+    }
+
+    @Test
+    void a_lease_belongs_to_the_principal_that_has_granted_it() {
+        Sender shop = sender("shop", "orders/");
+        Sender other = sender("other", "orders/");
+        store.run(grantCommand(10, 60).setSender(shop));
+
+        assertThat(List.of(revoke(10), keepAlive(10), put("orders/1", "", 10), enqueue("orders/1", 10, 1)))
+                .allSatisfy(it ->
+                        assertThat(store.run(it.setSender(other)).getError()).isEqualTo(DENIED));
+        EtcdCommand.Builder list = command().setListLeases(EmptyRequest.getDefaultInstance());
+        assertThat(store.run(list.setSender(other), LeaseLeasesResponse.parser())
+                        .getLeasesList())
+                .isEmpty();
+        assertThat(store.run(list.setSender(shop), LeaseLeasesResponse.parser()).getLeasesList())
+                .hasSize(1);
+        store.run(put("orders/1", "", 10).setSender(shop));
+        assertThat(store.run(command()
+                                .setSender(sender("stock", "stock/"))
+                                .setTimeToLive(LeaseTimeToLiveRequest.newBuilder()
+                                        .setID(10)
+                                        .setKeys(true)))
+                        .getError())
+                .isEqualTo(DENIED);
+        assertThat(store.run(grantCommand(11, 60).setSender(Sender.newBuilder().setName("reader")))
+                        .getError())
+                .isEqualTo(DENIED);
+        assertThat(store.run(revoke(10).setSender(shop)).getError()).isEmpty();
+    }
+
+    @Test
+    void a_gate_for_a_principal_hides_the_id_of_the_other_owner() {
+        Sender shop = sender("shop", "orders/");
+        store.run(grantCommand(10, 60).setSender(shop));
+        store.apply(store.acquire("orders/1", "password"));
+
+        store.run(createIfMissing("orders/1", 10).setSender(shop));
+
+        assertThat(store.run(command().setRange(prefix("orders/")), RangeResponse.parser())
+                        .getKvs(0)
+                        .getValue()
+                        .toStringUtf8())
+                .isEqualTo("holdfast:hidden-5e884898da28");
+    }
+
+    // ---- stored formats
+
+    @Test
+    void the_changes_of_each_snapshot_add_up_to_the_records() {
+        SortedMap<String, String> saved = new TreeMap<>();
+        grant(10, 60);
+        grant(-11, 60);
+        for (EtcdCommand.Builder command : List.of(
+                enqueue("job", 10, 1),
+                enqueue("job", -11, 2),
+                put("a", "1", 0),
+                put("b", "", 99),
+                revoke(10),
+                delete("a"))) {
+            store.run(command);
+            store.keyspace()
+                    .takeChanges()
+                    .forEach((id, content) -> saved.compute(id, (unused, old) -> content.orElse(null)));
+
+            assertThat(store.keyspace().records()).containsExactlyElementsOf(saved.entrySet());
+            String digest = store.table.digest();
+            long bytes = store.keyspace().bytes();
+            store.restart();
+            assertThat(store.table.digest()).isEqualTo(digest);
+            assertThat(store.keyspace().bytes()).isEqualTo(bytes);
+        }
+        assertThat(store.holders("job").getFirst().owner()).hasToString("etcd:-b");
+    }
+
+    @Test
+    void an_unused_keyspace_has_no_records_and_no_digest() {
+        store.run(command().setRange(prefix("a")));
+
+        assertThat(store.keyspace().records()).isEmpty();
+        assertThat(store.keyspace().digest()).isZero();
+    }
+
+    /** Logs and snapshots contain these bytes, so every later version must read and compute them. */
+    @Test
+    void stored_commands_give_the_same_records_in_every_version() {
+        for (String command : List.of("4204083c100a", "72100a036a6f62100a210100000000000000")) {
+            store.apply(new Command.OnKeyspace("etcd", Bytes.of(HexFormat.of().parseHex(command))));
+        }
+
+        assertThat(store.keyspace().records())
+                .extracting(it -> it.getKey() + "=" + HexFormat.of().formatHex(new Bytes(it.getValue()).toArray()))
+                .containsExactly(
+                        "h0000000000030000=0880800c121512130a056a6f622f611080800c1880800c2001300a",
+                        "kjob/a=0a130a056a6f622f611080800c1880800c2001300a10011a06657463643a612080800c2a080100000000000000",
+                        "l000000000000000a=080a103c1880b09dc2df01",
+                        "r=0880800c");
+    }
+
+    @Test
+    void damaged_commands_are_refused_and_damaged_records_are_reported() {
+        Outcome outcome = store.apply(new Command.OnKeyspace("etcd", new Bytes("\u00ff")))
+                .outcomes()
+                .getFirst();
+
+        assertThat(EtcdTable.reply(outcome).getCode()).isEqualTo(EtcdCode.INVALID_ARGUMENT.number());
+        Map.of("kjob", "\u00ff", "x", "", "kother", "")
+                .forEach((id, content) -> assertThatThrownBy(() -> new EtcdState().load(id, content))
+                        .isInstanceOf(IllegalArgumentException.class)
+                        .hasMessageContaining(id));
+    }
+
+    // ---- commands
+
+    private static EtcdCommand.Builder command() {
+        return EtcdCommand.newBuilder();
+    }
+
+    private static Sender sender(String name, String prefix) {
+        return Sender.newBuilder()
+                .setName(name)
+                .setPrincipal(name)
+                .addReadable(bytes(prefix))
+                .addWritable(bytes(prefix))
+                .build();
+    }
+
+    private void grant(long id, long ttlSeconds) {
+        store.run(grantCommand(id, ttlSeconds), LeaseResponse.parser());
+    }
+
+    private static EtcdCommand.Builder grantCommand(long id, long ttlSeconds) {
+        return command().setGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds));
+    }
+
+    private static EtcdCommand.Builder keepAlive(long id) {
+        return command().setKeepAlive(LeaseId.newBuilder().setID(id));
+    }
+
+    private static EtcdCommand.Builder revoke(long id) {
+        return command().setRevoke(LeaseId.newBuilder().setID(id));
+    }
+
+    private static EtcdCommand.Builder put(String key, String value, long lease) {
+        return command()
+                .setPut(PutRequest.newBuilder()
+                        .setKey(bytes(key))
+                        .setValue(bytes(value))
+                        .setLease(lease));
+    }
+
+    private void putMany(String prefix, int count, long lease) {
+        for (int first = 0; first < count; first += 100) {
+            TxnRequest.Builder txn = TxnRequest.newBuilder();
+            IntStream.range(first, first + 100)
+                    .forEach(i -> txn.addSuccess(RequestOp.newBuilder()
+                            .setRequestPut(put(prefix + i, "", lease).getPut())));
+            store.run(command().setTxn(txn), TxnResponse.parser());
+        }
+    }
+
+    private static EtcdCommand.Builder delete(String key) {
+        return command().setDeleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(key)));
+    }
+
+    private static EtcdCommand.Builder createIfMissing(String key, long lease) {
+        return command()
+                .setTxn(TxnRequest.newBuilder()
+                        .addCompare(Compare.newBuilder().setKey(bytes(key)).setTarget(Compare.Target.CREATE))
+                        .addSuccess(RequestOp.newBuilder()
+                                .setRequestPut(put(key, "", lease).getPut())));
+    }
+
+    private static EtcdCommand.Builder enqueue(String name, long lease, long call) {
+        return command()
+                .setEnqueue(Enqueue.newBuilder()
+                        .setName(bytes(name))
+                        .setLease(lease)
+                        .setCall(call));
+    }
+
+    private static EtcdCommand.Builder check(String name, Turn turn) {
+        return command()
+                .setCheckTurn(QueuedCall.newBuilder()
+                        .setName(bytes(name))
+                        .setLease(turn.getLease())
+                        .setCreateRevision(turn.getCreateRevision()));
+    }
+
+    private static EtcdCommand.Builder leave(String name, long lease, long call) {
+        return command()
+                .setLeaveQueue(QueuedCall.newBuilder()
+                        .setName(bytes(name))
+                        .setLease(lease)
+                        .setCall(call));
+    }
+
+    /** {@return the request for the keys with a prefix, the oldest first} */
+    private static RangeRequest.Builder prefix(String prefix) {
+        String end = KeyRange.prefix(prefix).end();
+        return RangeRequest.newBuilder()
+                .setKey(bytes(prefix.isEmpty() ? "\0" : prefix))
+                .setRangeEnd(bytes(end == null ? "\0" : end))
+                .setSortTarget(RangeRequest.SortTarget.CREATE);
+    }
+
+    private List<String> keys(String prefix) {
+        return store.run(command().setRange(prefix(prefix)), RangeResponse.parser()).getKvsList().stream()
+                .map(it -> KeyRange.text(it.getKey()))
+                .toList();
+    }
+}

@@ -1,0 +1,103 @@
+package io.holdfast.etcd.keyspace;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Applied;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.Limits;
+import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.Position;
+import io.holdfast.core.model.RequestId;
+import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.core.view.HoldView;
+import io.holdfast.etcd.v1.EtcdCommand;
+import io.holdfast.etcd.v1.EtcdReply;
+import java.util.List;
+import java.util.Optional;
+
+/** A lock table with the etcd keyspace. Each command is a log entry. */
+public final class EtcdTable {
+    public static final long SECOND = 1_000_000_000L;
+
+    public LockTable table = new LockTable(Limits.DEFAULT, List.of(EtcdKeyspace.TYPE));
+    public long nowNanos;
+    private long requests;
+
+    public EtcdTable() {
+        apply(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+    }
+
+    public Applied apply(Command... entry) {
+        return table.apply(new Position(table.appliedIndex() + 1, nowNanos, 1), List.of(entry));
+    }
+
+    public static Command command(EtcdCommand.Builder command) {
+        return new Command.OnKeyspace("etcd", Bytes.of(command.build().toByteArray()));
+    }
+
+    public EtcdReply run(EtcdCommand.Builder command) {
+        return reply(apply(command(command)).outcomes().getFirst());
+    }
+
+    static EtcdReply reply(Outcome outcome) {
+        return parse(
+                EtcdReply.parser(),
+                KeyRange.bytes(((Outcome.KeyspaceReply) outcome).reply().latin1()));
+    }
+
+    /** {@return the response of a command that must succeed} */
+    <M> M run(EtcdCommand.Builder command, Parser<M> response) {
+        EtcdReply reply = run(command);
+        if (reply.getCode() != 0) {
+            throw new AssertionError(reply.getError());
+        }
+        return parse(response, reply.getResponse());
+    }
+
+    static <M> M parse(Parser<M> parser, ByteString bytes) {
+        try {
+            return parser.parseFrom(bytes);
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    public EtcdKeyspace keyspace() {
+        return (EtcdKeyspace) table.keyspace(EtcdKeyspace.TYPE);
+    }
+
+    void pass(long nanos) {
+        nowNanos += nanos;
+        apply();
+    }
+
+    RequestIdentity.Identified request() {
+        return new RequestIdentity.Identified(new RequestId(0, ++requests), nowNanos);
+    }
+
+    /** Takes a lock, or waits for it, as a client of Holdfast. */
+    public Command acquire(String name, String owner) {
+        return new Command.Acquire(
+                new LeaseOwner.OneShot(owner), new LockName(name), request(), 3600 * SECOND, 3600 * SECOND, "");
+    }
+
+    public Command release(String name, String owner) {
+        return new Command.Release(new LeaseOwner.OneShot(owner), new LockName(name), request(), Optional.empty());
+    }
+
+    public List<HoldView> holders(String name) {
+        return table.lock(new LockName(name), 0).map(it -> it.holders()).orElse(List.of());
+    }
+
+    /** Continues from a snapshot. */
+    void restart() {
+        table = LockTable.restore(
+                Limits.DEFAULT, table.takeChanges().store(), table.images(), List.of(EtcdKeyspace.TYPE));
+    }
+}

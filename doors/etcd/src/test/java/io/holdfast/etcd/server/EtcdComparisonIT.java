@@ -1,0 +1,237 @@
+package io.holdfast.etcd.server;
+
+import static io.holdfast.etcd.keyspace.KeyRange.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import com.google.protobuf.Message;
+import io.holdfast.etcd.server.EtcdTestClient.Protocol;
+import io.holdfast.etcd.server.EtcdTestClient.Responses;
+import io.holdfast.etcd.server.RandomRequests.Request;
+import io.holdfast.etcd.v1.DeleteRangeRequest;
+import io.holdfast.etcd.v1.LeaderKey;
+import io.holdfast.etcd.v1.LeaseGrantRequest;
+import io.holdfast.etcd.v1.LeaseId;
+import io.holdfast.etcd.v1.PutRequest;
+import io.holdfast.etcd.v1.WatchCreateRequest;
+import io.holdfast.etcd.v1.WatchRequest;
+import java.io.File;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Sends the same random sequences of requests to a real etcd and to the door, by gRPC and by JSON in turn, and compares
+ * all answers and the events of a watch. A revision is compared by its rank among those of its server.
+ *
+ * <p>The system properties {@code holdfast.sequences} and {@code holdfast.seed} set the number of sequences and the
+ * seed of the first.
+ */
+class EtcdComparisonIT {
+    private static final int SEQUENCES =
+            Integer.getInteger("holdfast.sequences", Boolean.getBoolean("holdfast.nightly") ? 20_000 : 300);
+    private static final long SEED = Long.getLong("holdfast.seed", 1);
+    private static final int REQUESTS = 12;
+    private static final Set<String> REVISIONS = Set.of("revision", "create_revision", "mod_revision", "rev");
+    private static final Set<String> IDS = Set.of("cluster_id", "member_id", "raft_term");
+
+    /** The last key that a sequence puts, and that key in base64. */
+    private static final String END = "~";
+
+    private static final String END_IN_JSON = "fg==";
+
+    @Test
+    void the_door_answers_like_etcd(@TempDir Path folder) throws IOException, InterruptedException {
+        assumeTrue(
+                Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
+                        .anyMatch(path -> Files.isExecutable(Path.of(path, "etcd"))),
+                "etcd is not installed (Debian: apt-get install etcd-server), so answers cannot be compared");
+        int port = freePort();
+        Process etcd = startEtcd(folder, port);
+        try (InMemoryNode node = new InMemoryNode();
+                EtcdTestClient realGrpc = new EtcdTestClient(Protocol.GRPC, port);
+                EtcdTestClient realJson = new EtcdTestClient(Protocol.JSON, port);
+                EtcdTestClient ourGrpc = new EtcdTestClient(Protocol.GRPC, node.port);
+                EtcdTestClient ourJson = new EtcdTestClient(Protocol.JSON, node.port)) {
+            await().atMost(Duration.ofSeconds(60))
+                    .ignoreExceptions()
+                    .until(() -> realJson.http("/health").getResponseCode() == 200);
+            for (long seed = SEED; seed < SEED + SEQUENCES; seed++) {
+                boolean isJson = seed % 2 == 0;
+                compare(
+                        new Sequence(isJson ? realJson : realGrpc, seed),
+                        new Sequence(isJson ? ourJson : ourGrpc, seed),
+                        seed);
+            }
+        } finally {
+            etcd.destroyForcibly().waitFor();
+        }
+    }
+
+    private static void compare(Sequence real, Sequence ours, long seed) {
+        List<Function<Sequence, JsonElement>> steps = new ArrayList<>(List.of(Sequence::start));
+        for (int i = 0; i < REQUESTS; i++) {
+            steps.add(Sequence::next);
+        }
+        steps.add(Sequence::end);
+        for (Function<Sequence, JsonElement> step : steps) {
+            JsonElement expected = step.apply(real);
+            assertThat(step.apply(ours))
+                    .as(() -> "seed " + seed + ", after " + String.join("\n", ours.sent))
+                    .isEqualTo(expected);
+        }
+    }
+
+    /** One sequence at one server. It leaves no key and no lease behind, except {@link #END}. */
+    private static final class Sequence {
+        private final EtcdTestClient client;
+        private final List<Long> revisions = new ArrayList<>();
+        private final List<String> sent = new ArrayList<>();
+        private final RandomRequests requests;
+        private final Responses watch;
+
+        Sequence(EtcdTestClient client, long seed) {
+            this.client = client;
+            Random random = new Random(seed * 0x9E37_79B9_7F4A_7C15L);
+            boolean compacts = random.nextInt(4) == 0;
+            this.requests = new RandomRequests(random.nextLong(), revisions, compacts);
+            client.call(
+                    "kv/deleterange",
+                    DeleteRangeRequest.newBuilder()
+                            .setKey(bytes("\0"))
+                            .setRangeEnd(bytes("\0"))
+                            .build());
+            WatchCreateRequest.Builder watched = WatchCreateRequest.newBuilder()
+                    .setKey(bytes(random.nextBoolean() ? "\0" : "a/2"))
+                    .setRangeEnd(bytes("\0"))
+                    .setPrevKv(!compacts && random.nextBoolean()); // etcd reads it later, from its history
+            if (random.nextInt(4) == 0) {
+                watched.addFilters(WatchCreateRequest.Filter.NODELETE);
+            }
+            this.watch = client.open(
+                    "watch", WatchRequest.newBuilder().setCreateRequest(watched).build());
+        }
+
+        JsonElement start() {
+            JsonArray answers = new JsonArray();
+            answers.add(normalize("", watch.next()));
+            for (long lease : RandomRequests.LEASES.subList(0, 2)) {
+                answers.add(call(
+                        "lease/grant",
+                        LeaseGrantRequest.newBuilder()
+                                .setID(lease)
+                                .setTTL(RandomRequests.TTL)
+                                .build()));
+            }
+            return answers;
+        }
+
+        JsonElement next() {
+            Request request = requests.next();
+            return call(request.path(), request.message());
+        }
+
+        private JsonElement call(String path, Message request) {
+            sent.add(path + " " + GatewayJson.print(request));
+            JsonObject answer = client.call(path, request);
+            if (answer.has("leader")) {
+                requests.leader =
+                        (LeaderKey) GatewayJson.parse(answer.get("leader").toString(), requests.leader);
+            }
+            if (answer.has("grantedTTL")) { // time passes only for the real etcd
+                assertThat(answer.remove("TTL").getAsLong()).isBetween(RandomRequests.TTL - 600, RandomRequests.TTL);
+            }
+            if (answer.get("header") instanceof JsonObject header) {
+                normalize(
+                        "",
+                        header); // the newest revision first, so that its rank does not depend on the order of fields
+            }
+            return normalize("", answer);
+        }
+
+        /** {@return the last answers, and the events of the sequence} */
+        JsonElement end() {
+            JsonArray all = new JsonArray();
+            RandomRequests.LEASES.forEach(it ->
+                    all.add(call("lease/revoke", LeaseId.newBuilder().setID(it).build())));
+            all.add(call("kv/put", PutRequest.newBuilder().setKey(bytes(END)).build()));
+            String key = "";
+            while (!key.equals(END_IN_JSON)) {
+                for (JsonElement event : watch.next().getAsJsonArray("events")) {
+                    key = event.getAsJsonObject()
+                            .getAsJsonObject("kv")
+                            .get("key")
+                            .getAsString();
+                    all.add(normalize("", event));
+                }
+            }
+            watch.close();
+            return all;
+        }
+
+        private JsonElement normalize(String name, JsonElement json) {
+            if (json instanceof JsonObject object) {
+                JsonObject copy = new JsonObject();
+                object.keySet().stream()
+                        .filter(it -> !IDS.contains(it))
+                        .sorted()
+                        .forEach(it -> copy.add(it, normalize(it, object.get(it))));
+                return copy;
+            }
+            if (json instanceof JsonArray array) {
+                Stream<JsonElement> items = array.asList().stream().map(it -> normalize(name, it));
+                boolean hasNoOrder = name.equals("leases") || name.equals("keys");
+                JsonArray copy = new JsonArray();
+                (hasNoOrder ? items.sorted(Comparator.comparing(JsonElement::toString)) : items).forEach(copy::add);
+                return copy;
+            }
+            return REVISIONS.contains(name) ? new JsonPrimitive("revision " + rank(json.getAsLong())) : json;
+        }
+
+        private int rank(long revision) {
+            if (!revisions.contains(revision)) {
+                assertThat(revisions).as("earlier revisions").allMatch(it -> it < revision);
+                revisions.add(revision);
+            }
+            return revisions.indexOf(revision);
+        }
+    }
+
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0)) {
+            return socket.getLocalPort();
+        }
+    }
+
+    private static Process startEtcd(Path folder, int port) throws IOException {
+        String clients = "http://127.0.0.1:" + port;
+        String peers = "http://127.0.0.1:" + freePort();
+        return new ProcessBuilder(
+                        "etcd",
+                        "--data-dir=" + folder.resolve("data"),
+                        "--listen-client-urls=" + clients,
+                        "--advertise-client-urls=" + clients,
+                        "--listen-peer-urls=" + peers,
+                        "--initial-advertise-peer-urls=" + peers,
+                        "--initial-cluster=default=" + peers)
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve("etcd.log").toFile())
+                .start();
+    }
+}

@@ -1,0 +1,394 @@
+package io.holdfast.etcd.server;
+
+import static io.holdfast.etcd.keyspace.KeyRange.bytes;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonObject;
+import io.holdfast.door.DoorCaller;
+import io.holdfast.etcd.keyspace.EtcdError;
+import io.holdfast.etcd.keyspace.EtcdTable;
+import io.holdfast.etcd.server.EtcdTestClient.Protocol;
+import io.holdfast.etcd.server.EtcdTestClient.Responses;
+import io.holdfast.etcd.v1.AuthenticateRequest;
+import io.holdfast.etcd.v1.CampaignRequest;
+import io.holdfast.etcd.v1.CompactionRequest;
+import io.holdfast.etcd.v1.EmptyRequest;
+import io.holdfast.etcd.v1.EtcdCommand;
+import io.holdfast.etcd.v1.LeaderRequest;
+import io.holdfast.etcd.v1.LeaseGrantRequest;
+import io.holdfast.etcd.v1.LeaseId;
+import io.holdfast.etcd.v1.LockRequest;
+import io.holdfast.etcd.v1.PutRequest;
+import io.holdfast.etcd.v1.WatchCancelRequest;
+import io.holdfast.etcd.v1.WatchCreateRequest;
+import io.holdfast.etcd.v1.WatchRequest;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What the port does beyond the answers of etcd, which {@link EtcdComparisonIT} compares. */
+class EtcdPortTest {
+    private final InMemoryNode node = new InMemoryNode();
+    private EtcdTestClient client = new EtcdTestClient(Protocol.GRPC, node.port);
+
+    private void use(Protocol protocol) {
+        client.close();
+        client = new EtcdTestClient(protocol, node.port);
+    }
+
+    @AfterEach
+    void all_memory_is_returned() {
+        client.close();
+        node.close();
+        assertThat(node.countedBytes).hasValue(0);
+        assertThat(node.door().hasSubscribers()).isFalse();
+    }
+
+    // ---- locks and elections
+
+    @ParameterizedTest
+    @EnumSource
+    void a_lock_call_waits_for_a_client_of_holdfast_and_returns_the_token(Protocol protocol) {
+        use(protocol);
+        Responses lock = waitingLock();
+
+        node.apply(node.store.release("job", "java"));
+
+        assertThat(revision(lock.next()))
+                .isEqualTo(node.store.holders("job").getFirst().token().value());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_cancelled_lock_call_leaves_the_queue(Protocol protocol) {
+        use(protocol);
+
+        waitingLock().close();
+
+        until(() -> node.waiters() == 0);
+    }
+
+    @Test
+    void a_lock_call_with_an_unknown_outcome_leaves_the_queue() {
+        grant(10);
+        node.losesReplies = true;
+
+        assertError(client.call("lock/lock", lock(10)), EtcdError.TIMED_OUT);
+
+        assertThat(node.store.holders("job")).isEmpty();
+    }
+
+    @Test
+    void a_node_that_is_behind_does_not_report_a_grant_whose_lease_has_ended() {
+        Responses lock = waitingLock();
+        node.dropsMessages = true;
+        node.apply(node.store.release("job", "java"));
+        node.passSeconds(60);
+
+        node.door().onMessagesLost();
+
+        assertError(lock.next(), EtcdError.SESSION_EXPIRED);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void an_observer_sees_a_foreign_leader_as_a_gate_and_then_the_candidate(Protocol protocol) {
+        use(protocol);
+        grant(10);
+        node.apply(node.store.acquire("job", "java"));
+        Responses leaders = client.open(
+                "election/observe",
+                LeaderRequest.newBuilder().setName(bytes("job")).build());
+        Responses campaign = client.open(
+                "election/campaign",
+                CampaignRequest.newBuilder()
+                        .setName(bytes("job"))
+                        .setLease(10)
+                        .setValue(bytes("me"))
+                        .build());
+
+        assertThat(value(leaders.next())).isEqualTo("holdfast:java");
+        node.apply(node.store.release("job", "java"));
+
+        assertThat(value(leaders.next())).isEqualTo("me");
+        assertThat(campaign.next().has("leader")).isTrue();
+    }
+
+    // ---- watches
+
+    @Test
+    void a_watcher_that_does_not_read_holds_little_memory_and_then_gets_every_event() {
+        Responses watch = client.open("watch", watch("key", 0));
+        watch.next();
+
+        for (int i = 0; i < 100; i++) {
+            putDirectly("key", i + " ".repeat(30_000));
+        }
+        grant(10); // the port has had its turn
+
+        assertThat(node.countedBytes).hasValueLessThan(300_000);
+        for (int i = 0; i < 100; i++) {
+            assertThat(value(watch.next().getAsJsonArray("events").get(0).getAsJsonObject())
+                            .strip())
+                    .isEqualTo("" + i);
+        }
+    }
+
+    @Test
+    void a_watch_outlasts_the_history_unless_it_has_missed_an_event() {
+        Responses watch = client.open("watch", watch("key", 0));
+        watch.next();
+        for (int i = 0; i < 40; i++) {
+            client.call("kv/put", put("other", "x".repeat(200_000)));
+        }
+        long revision = revision(client.call("kv/put", put("other", "")));
+        client.call(
+                "kv/compaction",
+                CompactionRequest.newBuilder().setRevision(revision).build());
+        putDirectly("key", "");
+        assertThat(watch.next().has("events")).isTrue();
+
+        node.dropsMessages = true;
+        for (int i = 0; i < 40; i++) {
+            putDirectly("key", "x".repeat(200_000));
+        }
+        node.door().onMessagesLost();
+
+        JsonObject response = watch.next();
+        while (response.has("events")) { // the watch can have read some before it waited
+            response = watch.next();
+        }
+        assertThat(response.keySet()).contains("canceled", "compact_revision");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void progress_follows_the_events_and_requests_are_answered_in_their_order(Protocol protocol) {
+        use(protocol);
+        long first = revision(client.call("kv/put", put("key", "")));
+        long last = revision(client.call("kv/put", put("other", "")));
+
+        Responses watch = client.open(
+                "watch",
+                watch("gone", 0),
+                WatchRequest.newBuilder()
+                        .setCancelRequest(WatchCancelRequest.getDefaultInstance())
+                        .build(),
+                watch("key", first),
+                WatchRequest.newBuilder()
+                        .setProgressRequest(EmptyRequest.getDefaultInstance())
+                        .build());
+
+        assertThat(watch.next().keySet()).containsExactly("header", "created");
+        assertThat(watch.next().keySet()).containsExactly("header", "canceled");
+        assertThat(watch.next().get("watch_id").getAsString()).isEqualTo("1");
+        assertThat(revision(watch.next())).isEqualTo(first);
+        assertThat(revision(watch.next())).isEqualTo(last);
+    }
+
+    // ---- credentials and leaders
+
+    @ParameterizedTest
+    @EnumSource
+    void calls_need_a_token_and_refusals_are_audited(Protocol protocol) {
+        use(protocol);
+        assertError(authenticate("shop", "secret"), EtcdError.NO_AUTHENTICATION);
+        node.callers.put("secret", shop("orders/"));
+
+        assertError(client.call("kv/put", put("orders/1", "")), EtcdError.NO_USER);
+        assertThat(client.call("cluster/member/list", EmptyRequest.getDefaultInstance())
+                        .toString())
+                .contains("http://[::1]:" + node.port);
+        assertError(authenticate("root", "secret"), EtcdError.WRONG_PASSWORD);
+        client.metadata.put("token", authenticate("shop", "secret").get("token").getAsString());
+        assertThat(client.call("kv/put", put("orders/1", "")).has("header")).isTrue();
+        assertError(client.call("kv/put", put("stock/1", "")), EtcdError.DENIED);
+        assertThat(client.call("watch", watch("stock/1", 0)).toString()).contains("permission denied");
+
+        assertThat(node.audit).containsExactly("? KV/Put", "? Auth/Authenticate", "shop KV/Put", "shop Watch/Watch");
+    }
+
+    @Test
+    void a_watch_ends_when_its_permission_or_its_token_ends() {
+        node.callers.put("secret", shop("orders/"));
+        node.callers.put("other", shop("orders/"));
+        client.metadata.put("token", "secret");
+        Responses first = client.open("watch", watch("orders/1", 0));
+        Responses second = client.open("watch", watch("orders/2", 0));
+        first.next();
+        second.next();
+
+        node.callers.put("secret", shop("orders/2"));
+        putDirectly("orders/1", "");
+        assertThat(first.next().keySet()).contains("canceled").doesNotContain("events");
+        node.callers.remove("secret");
+        putDirectly("orders/2", "");
+        assertError(second.next(), EtcdError.INVALID_TOKEN);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void calls_that_require_a_leader_fail_without_one(Protocol protocol) {
+        use(protocol);
+        client.metadata.put("hasleader", "true");
+        Responses lock = waitingLock();
+
+        node.hasLeader = false;
+
+        assertError(client.call("lease/keepalive", LeaseId.getDefaultInstance()), EtcdError.NO_LEADER);
+        assertError(lock.next(), EtcdError.NO_LEADER);
+    }
+
+    // ---- bad input
+
+    @ParameterizedTest
+    @EnumSource
+    void unknown_methods_and_large_requests_are_refused(Protocol protocol) {
+        use(protocol);
+        EtcdMethod put = EtcdMethods.json("/v3/kv/put");
+        EtcdMethod unknown = new EtcdMethod(
+                "/etcdserverpb.Auth/UserAdd",
+                List.of("auth/user/add"),
+                put.kind(),
+                put.request(),
+                put.response(),
+                put.handler());
+
+        JsonObject refusal = client.open(unknown, put("a", "")).next();
+
+        assertThat(refusal.get("code").getAsInt()).isEqualTo(12);
+        assertThat(refusal.get("message").getAsString()).contains("is not supported");
+        assertError(client.call("kv/put", put("a", "x".repeat(InMemoryNode.MAX_COMMAND_BYTES))), EtcdError.TOO_LARGE);
+        assertThat(client.call("kv/put", put("a", "x".repeat(200_000))).has("header"))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            GET /version              |                                    | 200 | {"etcdserver":"3.5.16","etcdcluster":"3.5.0"}
+            GET /health?exclude=x     |                                    | 200 | {"health":"true"}
+            GET /v3/kv/range          |                                    | 405 | needs the method POST
+            POST /v3beta/lease/grant  | {"TTL": 30, "ID": "7", "new": [{}]} | 200 | "ID":"7","TTL":"30"}
+            POST /v3/kv/lease/leases  |                                    | 200 | "revision":"1"
+            POST /v3/kv/range         | {"key":"YQ","rangeEnd":"_w==","sort_order":2,"limit":null,"x":"\\"}"} | 200 | header
+            POST /v3/kv/range         | {"key":"YQ==","sort_order":"descend"} | 400 | it must be one of [NONE, ASCEND, DESCEND]
+            POST /v3/kv/range         | {"key":"a b"}                      | 400 | it must be a string in base64
+            POST /v3/kv/range         | {"key":"YQ==","limit":1e999999999} | 400 | limit is 1e999999999
+            POST /v3/kv/txn           | {"success":{}}                     | 400 | it must be a list
+            POST /v3/kv/put           | {"key":"YQ=="}{}                   | 400 | more than one JSON object
+            POST /v3/kv/put           | {"key":"YQ=="                      | 400 | ends inside a JSON object
+            POST /v3/kv/put           | {key:1}                            | 400 | no valid JSON
+            POST /v3/kv/put           | []                                 | 400 | must be a JSON object
+            """)
+    void the_gateway_accepts_what_clients_send_and_explains_bad_input(
+            String line, @Nullable String body, int status, String answer) throws IOException {
+        assertThat(http(line, "", body == null ? "" : body))
+                .startsWith("HTTP/1.1 " + status)
+                .contains(answer);
+        assertThat(node.store.keyspace().revision()).isOne();
+    }
+
+    @Test
+    void a_web_page_cannot_use_the_gateway() throws IOException {
+        assertThat(http("POST /v3/kv/put", "Origin: https://example.com\r\n", "{\"key\":\"YQ==\"}"))
+                .startsWith("HTTP/1.1 403");
+    }
+
+    @Test
+    void health_fails_without_a_leader() throws IOException {
+        node.hasLeader = false;
+
+        assertThat(http("GET /health", "", "")).startsWith("HTTP/1.1 503").endsWith("{\"health\":\"false\"}");
+    }
+
+    private String http(String line, String headers, String body) throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port)) {
+            socket.getOutputStream()
+                    .write((line + " HTTP/1.1\r\nConnection: close\r\n" + headers + "Content-Length: " + body.length()
+                                    + "\r\n\r\n" + body)
+                            .getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        }
+    }
+
+    /** Starts a Lock call that waits behind a client of Holdfast. */
+    private Responses waitingLock() {
+        grant(10);
+        node.apply(node.store.acquire("job", "java"));
+        Responses lock = client.open("lock/lock", lock(10));
+        until(() -> node.waiters() == 1 && node.door().hasSubscribers());
+        return lock;
+    }
+
+    private static void until(Callable<Boolean> condition) {
+        await().pollInterval(Duration.ofMillis(5))
+                .atMost(Duration.ofSeconds(60))
+                .until(condition);
+    }
+
+    private static LockRequest lock(long lease) {
+        return LockRequest.newBuilder().setName(bytes("job")).setLease(lease).build();
+    }
+
+    private void grant(long id) {
+        client.call(
+                "lease/grant",
+                LeaseGrantRequest.newBuilder().setID(id).setTTL(60).build());
+    }
+
+    private static PutRequest put(String key, String value) {
+        return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build();
+    }
+
+    private void putDirectly(String key, String value) {
+        node.apply(EtcdTable.command(EtcdCommand.newBuilder().setPut(put(key, value))));
+    }
+
+    private static WatchRequest watch(String key, long from) {
+        return WatchRequest.newBuilder()
+                .setCreateRequest(
+                        WatchCreateRequest.newBuilder().setKey(bytes(key)).setStartRevision(from))
+                .build();
+    }
+
+    private JsonObject authenticate(String name, String password) {
+        return client.call(
+                "auth/authenticate",
+                AuthenticateRequest.newBuilder()
+                        .setName(name)
+                        .setPassword(password)
+                        .build());
+    }
+
+    private static DoorCaller shop(String prefix) {
+        return new DoorCaller("shop", "shop", false, List.of(prefix), List.of(prefix));
+    }
+
+    private static long revision(JsonObject response) {
+        return response.getAsJsonObject("header").get("revision").getAsLong();
+    }
+
+    private static String value(JsonObject withKey) {
+        return new String(
+                Base64.getDecoder()
+                        .decode(withKey.getAsJsonObject("kv").get("value").getAsString()),
+                UTF_8);
+    }
+
+    private static void assertError(JsonObject response, EtcdError expected) {
+        assertThat(response.get("code") + " " + response.get("message"))
+                .isEqualTo(expected.code().number() + " \"" + expected.text() + "\"");
+    }
+}

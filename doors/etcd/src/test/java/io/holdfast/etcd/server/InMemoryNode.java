@@ -1,0 +1,255 @@
+package io.holdfast.etcd.server;
+
+import io.holdfast.core.command.Applied;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
+import io.holdfast.core.keyspace.HostedKeyspace;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.ConnectionLimits;
+import io.holdfast.door.DoorCaller;
+import io.holdfast.door.DoorClient;
+import io.holdfast.door.DoorCluster;
+import io.holdfast.door.DoorContext;
+import io.holdfast.door.DoorSetting;
+import io.holdfast.door.OpenDoor;
+import io.holdfast.etcd.keyspace.EtcdTable;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+
+/** The real door and the real lock table on a port, without Raft. Lease time stands still unless a test moves it. */
+final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
+    static final int MAX_COMMAND_BYTES = 255 << 10;
+
+    private static final DoorCaller ANYBODY = new DoorCaller("", "", true, List.of(""), List.of(""));
+
+    final EtcdTable store = new EtcdTable();
+
+    /** The callers by their access tokens. If there is any, each call needs one. */
+    final Map<String, DoorCaller> callers = new ConcurrentHashMap<>();
+
+    final List<String> audit = new CopyOnWriteArrayList<>();
+    final AtomicLong countedBytes = new AtomicLong();
+    final int port;
+
+    volatile boolean hasLeader = true;
+
+    /** Whether commands are executed, but their outcome is reported as unknown. */
+    volatile boolean losesReplies;
+
+    /** Whether the door hears nothing of new revisions, as on a node that is behind. */
+    volatile boolean dropsMessages;
+
+    private final EventLoopGroup threads = new NioEventLoopGroup(1);
+    private final OpenDoor door = new EtcdPort(this);
+
+    InMemoryNode() {
+        Channel server = new ServerBootstrap()
+                .group(threads)
+                .channel(NioServerSocketChannel.class)
+                .childHandler(new ChannelInitializer<>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        door.serve(channel, new Client());
+                    }
+                })
+                .bind("127.0.0.1", 0)
+                .syncUninterruptibly()
+                .channel();
+        port = ((InetSocketAddress) server.localAddress()).getPort();
+    }
+
+    OpenDoor door() {
+        return door;
+    }
+
+    Applied apply(Command... entry) {
+        Applied applied;
+        synchronized (this) {
+            applied = store.apply(entry);
+        }
+        if (!dropsMessages && door.hasSubscribers()) {
+            applied.messages().forEach(it -> door.onMessage(it.content()));
+        }
+        return applied;
+    }
+
+    void passSeconds(long seconds) {
+        synchronized (this) {
+            store.nowNanos += seconds * EtcdTable.SECOND;
+        }
+        apply();
+    }
+
+    synchronized int waiters() {
+        return store.table.waiterCount();
+    }
+
+    @Override
+    public CompletionStage<Bytes> submit(Bytes command) {
+        Outcome outcome =
+                apply(new Command.OnKeyspace("etcd", command)).outcomes().getFirst();
+        return CompletableFuture.completedFuture(((Outcome.KeyspaceReply) outcome).reply());
+    }
+
+    @Override
+    public synchronized <T> T readHere(Function<HostedKeyspace, T> query) {
+        return query.apply(store.keyspace());
+    }
+
+    @Override
+    public <T> T get(DoorSetting<T> setting) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public int maxCommandBytes() {
+        return MAX_COMMAND_BYTES;
+    }
+
+    @Override
+    public DoorCluster cluster() {
+        return this;
+    }
+
+    @Override
+    public ScheduledExecutorService timer() {
+        return threads;
+    }
+
+    @Override
+    public String name() {
+        return "test";
+    }
+
+    @Override
+    public String id() {
+        return "";
+    }
+
+    @Override
+    public String nodeId() {
+        return "n1";
+    }
+
+    @Override
+    public int size() {
+        return 1;
+    }
+
+    @Override
+    public long term() {
+        return 2;
+    }
+
+    @Override
+    public Optional<String> leaderId() {
+        return hasLeader ? Optional.of("n1") : Optional.empty();
+    }
+
+    @Override
+    public boolean isServing() {
+        return hasLeader;
+    }
+
+    @Override
+    public List<Member> members() {
+        return List.of(new Member("n1", Optional.of(InetSocketAddress.createUnresolved("::1", port)), true, 1));
+    }
+
+    @Override
+    public CompletionStage<List<Member>> askMembers() {
+        return CompletableFuture.completedFuture(members());
+    }
+
+    @Override
+    public Optional<Member> steadiest() {
+        return members().stream().findFirst();
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+
+    private final class Client implements DoorClient {
+        private String token = "";
+
+        @Override
+        public ConnectionLimits limits() {
+            return countedBytes::addAndGet;
+        }
+
+        @Override
+        public boolean knowsPermissions() {
+            return true;
+        }
+
+        @Override
+        public boolean hasCaughtUp() {
+            return true;
+        }
+
+        @Override
+        public boolean isOpen() {
+            return callers.isEmpty();
+        }
+
+        @Override
+        public boolean login(Optional<String> principal, String sent) {
+            token = sent;
+            return callers.containsKey(sent);
+        }
+
+        @Override
+        public void loginAsAdministrator() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void logout() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Optional<DoorCaller> caller() {
+            return isOpen() ? Optional.of(ANYBODY) : Optional.ofNullable(callers.get(token));
+        }
+
+        @Override
+        public CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock) {
+            CompletionStage<Bytes> reply = InMemoryNode.this.submit(command.apply(caller().orElseThrow()));
+            return losesReplies ? CompletableFuture.failedFuture(new IllegalStateException("unknown")) : reply;
+        }
+
+        @Override
+        public void replyInLogOrder() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public DoorClient fork() {
+            return new Client();
+        }
+
+        @Override
+        public void auditRefusal(Optional<DoorCaller> caller, String action, Map<String, String> details) {
+            audit.add(caller.map(DoorCaller::name).orElse("?") + " " + action);
+        }
+    }
+}
