@@ -1,37 +1,25 @@
 package io.holdfast.bench.system;
 
-import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
-import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.maintenance.StatusResponse;
-import io.etcd.jetcd.options.GetOption;
-import io.grpc.stub.StreamObserver;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.LongAdder;
 import org.awaitility.Awaitility;
 
-/**
- * Three etcd nodes, and the lock API of jetcd. Each caller has one lease, which is renewed, as in the sessions of etcd.
- */
-final class Etcd implements LockSystem, LockSystem.Leases, LockSystem.Reads, LockSystem.Leader {
+/** Three etcd nodes. */
+final class Etcd extends EtcdLocks implements LockSystem.Leader {
     private static final int NODES = 3;
     private static final int FIRST_PORT = 12_379;
     private static final int PORT_STEP = 100;
-    private static final int CONNECTIONS = 4;
-    private static final int CALLER_TTL_SECONDS = 30;
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final Servers servers;
-    private final List<Client> connections = new ArrayList<>();
 
     Etcd(Path folder) {
         this.servers = new Servers(folder);
@@ -46,12 +34,7 @@ final class Etcd implements LockSystem, LockSystem.Leases, LockSystem.Reads, Loc
     public void start() throws IOException {
         servers.deleteData();
         revive();
-        for (int i = 0; i < CONNECTIONS; i++) {
-            connections.add(Client.builder()
-                    .endpoints(endpoints().toArray(String[]::new))
-                    .loadBalancerPolicy("round_robin")
-                    .build());
-        }
+        connect(endpoints());
     }
 
     @Override
@@ -108,7 +91,7 @@ final class Etcd implements LockSystem, LockSystem.Leases, LockSystem.Reads, Loc
     @Override
     public void killLeader() throws Exception {
         for (int node = 1; node <= NODES; node++) {
-            StatusResponse status = status(connections.get(0), node);
+            StatusResponse status = status(anyClient(), node);
             if (status.getLeader() == status.getHeader().getMemberId()) {
                 servers.kill("n" + node);
                 return;
@@ -118,95 +101,13 @@ final class Etcd implements LockSystem, LockSystem.Leases, LockSystem.Reads, Loc
     }
 
     @Override
-    public BenchCaller caller(int number) throws Exception {
-        Client client = connections.get(number % CONNECTIONS);
-        long lease = client.getLeaseClient()
-                .grant(CALLER_TTL_SECONDS)
-                .get(10, TimeUnit.SECONDS)
-                .getID();
-        client.getLeaseClient().keepAlive(lease, new Renewals(new LongAdder()));
-        return new Caller(client, lease);
-    }
-
-    /** A caller that uses one lease for all its locks. */
-    private record Caller(Client client, long lease) implements BenchCaller {
-        @Override
-        public Object acquire(String name) throws Exception {
-            return client.getLockClient().lock(bytes(name), lease).get().getKey();
-        }
-
-        @Override
-        public void release(String name, Object hold) throws Exception {
-            var unused = client.getLockClient().unlock((ByteSequence) hold).get();
-        }
-    }
-
-    @Override
-    public Lost keep(int count, int ttlSeconds) throws Exception {
-        LongAdder lost = new LongAdder();
-        CallerThreads.each(count, i -> {
-            Client client = connections.get(i % CONNECTIONS);
-            long lease = client.getLeaseClient().grant(ttlSeconds).get().getID();
-            client.getLeaseClient().keepAlive(lease, new Renewals(lost));
-            var unused = client.getLockClient().lock(bytes("kept/" + i), lease).get();
-        });
-        return lost::sum;
-    }
-
-    @Override
-    public long abandon(String name, int ttlSeconds) throws Exception {
-        Client client = connections.get(0);
-        var lease = client.getLeaseClient().grant(ttlSeconds).get();
-        var unused = client.getLockClient().lock(bytes(name), lease.getID()).get();
-        return TimeUnit.SECONDS.toMillis(lease.getTTL());
-    }
-
-    @Override
-    public void read(String name) throws Exception {
-        look(name, false);
-    }
-
-    @Override
-    public void readStale(String name) throws Exception {
-        look(name, true);
-    }
-
-    private void look(String name, boolean isStale) throws InterruptedException, ExecutionException {
-        Client client = connections.get(Math.floorMod(name.hashCode(), CONNECTIONS));
-        GetOption option =
-                GetOption.builder().withSerializable(isStale).isPrefix(true).build();
-        var unused = client.getKVClient().get(bytes(name), option).get();
-    }
-
-    @Override
     public List<ProcessHandle> servers() {
         return servers.running();
     }
 
     @Override
     public void stop() throws InterruptedException {
-        connections.forEach(Client::close);
-        connections.clear();
+        disconnect();
         servers.stop();
-    }
-
-    private static ByteSequence bytes(String text) {
-        return ByteSequence.from(text, StandardCharsets.UTF_8);
-    }
-
-    /** Counts leases whose renewal has ended. */
-    private record Renewals(LongAdder lost) implements StreamObserver<LeaseKeepAliveResponse> {
-        @Override
-        public void onNext(LeaseKeepAliveResponse renewed) {}
-
-        @Override
-        public void onError(Throwable failure) {
-            lost.increment();
-        }
-
-        @Override
-        public void onCompleted() {
-            lost.increment();
-        }
     }
 }

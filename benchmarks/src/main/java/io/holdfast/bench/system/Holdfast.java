@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +50,8 @@ final class Holdfast
         CLIENT(0),
         RAFT(10),
         REDIS(20),
-        HTTP(30);
+        HTTP(30),
+        ETCD(50);
 
         private final int distance;
 
@@ -114,6 +116,15 @@ final class Holdfast
                 .atMost(TIMEOUT)
                 .until(this::leaderEndpoint, Optional::isPresent)
                 .orElseThrow();
+        return address(endpoint, port);
+    }
+
+    /** {@return the addresses of a port of all nodes} */
+    List<InetSocketAddress> all(Port port) {
+        return Stream.of(endpoints).map(it -> address(it, port)).toList();
+    }
+
+    private static InetSocketAddress address(String endpoint, Port port) {
         int colon = endpoint.lastIndexOf(':');
         return new InetSocketAddress(
                 endpoint.substring(0, colon), Integer.parseInt(endpoint.substring(colon + 1)) + port.distance);

@@ -9,6 +9,8 @@ public enum SystemType {
     HOLDFAST,
     /** Holdfast, with a Redis client and SET NX PX. */
     HOLDFAST_REDIS,
+    /** Holdfast, with jetcd. */
+    HOLDFAST_ETCD,
     /** Holdfast, with an HTTP client. */
     HOLDFAST_HTTP,
     /** Holdfast with encrypted connections, with its Java client. */
@@ -32,6 +34,7 @@ public enum SystemType {
         return switch (this) {
             case HOLDFAST -> new Holdfast(own);
             case HOLDFAST_REDIS -> new HoldfastForRedis(own);
+            case HOLDFAST_ETCD -> new HoldfastForEtcd(own);
             case HOLDFAST_HTTP -> new HoldfastForHttp(own);
             case HOLDFAST_TLS -> new HoldfastWithTls(own);
             case ETCD -> new Etcd(own);
