@@ -14,6 +14,8 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -45,7 +47,7 @@ public final class LoadMain {
      * @param clients how many clients each task has here
      * @param allClients how many clients each task has in all processes
      * @param endpoints of the nodes; empty if the clients use the locks of a real Redis
-     * @param redis the addresses for Redis clients
+     * @param doors the addresses for the clients of each other protocol, by the name of its door
      * @param originNanos when the history started, in terms of {@link System#nanoTime()}, which all processes of a
      *     machine share
      * @param journal the file for the history; the events are written to a file beside it
@@ -57,9 +59,13 @@ public final class LoadMain {
             int clients,
             int allClients,
             List<String> endpoints,
-            List<String> redis,
+            Map<String, List<String>> doors,
             long originNanos,
             String journal) {
+        List<String> door(String name) {
+            return Objects.requireNonNull(doors.get(name), name);
+        }
+
         /** {@return the argument of the process} */
         public String argument() {
             try {
@@ -90,7 +96,8 @@ public final class LoadMain {
         if (order.endpoints().isEmpty()) {
             run(
                     order,
-                    recorder -> clients(order, (workload, i) -> RedisCaller.ofRedis(redis, order.redis()), recorder));
+                    recorder ->
+                            clients(order, (workload, i) -> RedisCaller.ofRedis(redis, order.door("redis")), recorder));
         } else {
             runOnHoldfast(order, redis);
         }
@@ -111,9 +118,11 @@ public final class LoadMain {
                 if (i % 2 == 0) {
                     return new ClientCaller(library);
                 }
-                return workload == Workload.REDIS_MIXED
-                        ? RedisCaller.ofHoldfast(redis, order.redis(), i)
-                        : new WireCaller(nodes, i % nodes.size(), DUPLICATES);
+                return switch (workload) {
+                    case REDIS_MIXED -> RedisCaller.ofHoldfast(redis, order.door("redis"), i);
+                    case ETCD_MIXED -> ofOtherProtocols(order, i, library, redis);
+                    default -> new WireCaller(nodes, i % nodes.size(), DUPLICATES);
+                };
             };
             run(order, recorder -> {
                 List<Consumer<StopSignal>> all = clients(order, callers, recorder);
@@ -133,6 +142,15 @@ public final class LoadMain {
         } finally {
             nodes.forEach(WireConnection::close);
         }
+    }
+
+    /** {@return a caller that chooses one of the other protocols for each acquire} */
+    private static LockCaller ofOtherProtocols(Order order, int i, HoldfastClient library, RedisClient redis) {
+        List<LockCaller> callers = new ArrayList<>(List.of(RedisCaller.ofHoldfast(redis, order.door("redis"), i)));
+        for (EtcdCaller.Recipe recipe : EtcdCaller.Recipe.values()) {
+            callers.add(new EtcdCaller(recipe, order.door("etcd"), i + callers.size(), new ClientCaller(library)));
+        }
+        return new AlternatingCaller(callers, new Random(order.seed() + i));
     }
 
     private static void run(Order order, Function<Recorder, List<Consumer<StopSignal>>> clients) throws IOException {

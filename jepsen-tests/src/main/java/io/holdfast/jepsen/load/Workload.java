@@ -45,6 +45,12 @@ public enum Workload {
             "exclusive locks for which Redis clients (SET NX PX and scripts) and clients of Holdfast compete",
             2,
             RecordedMode.EXCLUSIVE),
+    /** Clients of all protocols. */
+    ETCD_MIXED(
+            "exclusive locks for which etcd clients (the Lock service, the recipe of Go, single keys), Redis clients and"
+                    + " clients of Holdfast compete",
+            2,
+            RecordedMode.EXCLUSIVE),
     /** Pauses that are longer than a lease. */
     LONG_PAUSE("numbers in memory, leases of 10 s, and clients that pause for 10 to 20 s", 4, RecordedMode.EXCLUSIVE),
 

@@ -1,9 +1,11 @@
 package io.holdfast.jepsen.process;
 
+import io.holdfast.door.FrontDoor;
 import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.OpenNetwork;
 import io.holdfast.jepsen.network.Site;
+import io.holdfast.server.config.Doors;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.GetNodeStatusResponse.Role;
@@ -16,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -190,6 +193,11 @@ public final class RealCluster implements AutoCloseable {
     /** {@return the addresses for the clients of a front door} */
     public List<String> doorAddresses(String door) {
         return nodes.stream().map(node -> node.address().doorAddress(door)).toList();
+    }
+
+    /** {@return the addresses of all nodes for the clients of each door, by its name} */
+    public Map<String, List<String>> doorAddresses() {
+        return Doors.ALL.stream().collect(Collectors.toMap(FrontDoor::name, door -> doorAddresses(door.name())));
     }
 
     /** {@return the leader; waits until there is one that is ready} */

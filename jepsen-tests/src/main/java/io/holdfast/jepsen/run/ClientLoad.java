@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.function.Function;
 import org.awaitility.Awaitility;
@@ -31,7 +32,7 @@ final class ClientLoad implements AutoCloseable {
      *
      * @param hosts one for each process
      * @param endpoints of the nodes; empty if the clients use the locks of a real Redis
-     * @param redis the addresses for Redis clients
+     * @param doors the addresses for the clients of each other protocol, by the name of its door
      * @param resources the address of what the locks of a workload protect; empty if there is nothing
      * @param originNanos when the history began, in terms of {@link System#nanoTime()}
      */
@@ -41,7 +42,7 @@ final class ClientLoad implements AutoCloseable {
             JavaCommand java,
             List<NetworkHost> hosts,
             List<String> endpoints,
-            List<String> redis,
+            Map<String, List<String>> doors,
             Function<Workload, String> resources,
             long originNanos) {
         this.folder = folder;
@@ -58,7 +59,7 @@ final class ClientLoad implements AutoCloseable {
                 String name = host + "-" + life;
                 String journal = journal(name).toString();
                 var order = new LoadMain.Order(
-                        name, tasks, seed + life, clients, spec.clients(), endpoints, redis, originNanos, journal);
+                        name, tasks, seed + life, clients, spec.clients(), endpoints, doors, originNanos, journal);
                 return java.running(LoadMain.class.getName(), order.argument());
             }));
         }

@@ -172,7 +172,7 @@ public final class FaultRun {
                             java,
                             hosts,
                             endpoints(cluster),
-                            cluster.doorAddresses("redis"),
+                            cluster.doorAddresses(),
                             resources::address,
                             origin);
                     ServiceProbe probe = new ServiceProbe("probe", new ClientCaller(operator), PROBE_PAUSE)) {

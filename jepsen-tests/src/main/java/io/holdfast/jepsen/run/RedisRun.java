@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
@@ -32,7 +33,7 @@ public final class RedisRun {
                         java,
                         hosts,
                         List.of(),
-                        List.of(redis.address()),
+                        Map.of("redis", List.of(redis.address())),
                         workload -> numbers.address(),
                         System.nanoTime())) {
             clients.awaitCalls();
