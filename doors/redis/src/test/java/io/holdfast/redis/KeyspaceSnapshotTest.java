@@ -22,21 +22,21 @@ class KeyspaceSnapshotTest {
     void a_restored_keyspace_continues_like_the_original() throws IOException {
         List<String> scripts = RandomCommands.libraryScripts();
         for (int seed = 0; seed < 20; seed++) {
-            RandomCommands commands = new RandomCommands(seed, scripts);
+            RandomCommands commands = new RandomCommands(seed, scripts).withLaterCommands();
             Random random = new Random(seed);
             TokenCounter tokens = new TokenCounter(0);
             Keyspace original = new Keyspace(LIMITS, tokens);
             Map<String, String> snapshot = new TreeMap<>();
             long nowNanos = 0;
             for (int round = 0; round < 8; round++) {
-                original.takeChanges().forEach((id, record) -> {
+                original.store().takeChanges().forEach((id, record) -> {
                     record.ifPresentOrElse(content -> snapshot.put(id, content), () -> snapshot.remove(id));
                 });
                 TokenCounter restoredTokens = new TokenCounter(tokens.last());
                 Keyspace restored = restore(restoredTokens, snapshot);
-                assertThat(restored.digest())
+                assertThat(restored.store().digest())
                         .as("seed %d, round %d", seed, round)
-                        .isEqualTo(original.digest());
+                        .isEqualTo(original.store().digest());
                 for (int i = 0; i < 20; i++) {
                     nowNanos += random.nextInt(20) * 1_000_000_000L;
                     List<String> command = commands.next();
@@ -44,9 +44,9 @@ class KeyspaceSnapshotTest {
                             .as("seed %d, round %d, %s", seed, round, command)
                             .isEqualTo(original.execute(nowNanos, command, Budget.strict()));
                 }
-                assertThat(restored.digest())
+                assertThat(restored.store().digest())
                         .as("seed %d, round %d", seed, round)
-                        .isEqualTo(original.digest());
+                        .isEqualTo(original.store().digest());
             }
         }
     }
@@ -64,7 +64,7 @@ class KeyspaceSnapshotTest {
             keyspace.execute(0, List.of(command.split(" ", -1)), Budget.strict());
         }
         Map<String, String> records = new TreeMap<>();
-        keyspace.takeChanges().forEach((id, record) -> records.put(id, record.orElseThrow()));
+        keyspace.store().takeChanges().forEach((id, record) -> records.put(id, record.orElseThrow()));
 
         String never = "19:" + Long.MAX_VALUE;
         assertThat(records)
@@ -81,7 +81,8 @@ class KeyspaceSnapshotTest {
                         "5",
                         "script:63143b6f8007b98c53ca2149822777b3566f9241",
                         "1:56:return"));
-        assertThat(restore(new TokenCounter(0), records).digest()).isEqualTo(keyspace.digest());
+        assertThat(restore(new TokenCounter(0), records).store().digest())
+                .isEqualTo(keyspace.store().digest());
     }
 
     @Test
@@ -95,7 +96,7 @@ class KeyspaceSnapshotTest {
 
     private static Keyspace restore(TokenCounter tokens, Map<String, String> records) {
         Keyspace keyspace = new Keyspace(LIMITS, tokens);
-        records.forEach(keyspace::load);
+        records.forEach(keyspace.store()::load);
 
         return keyspace;
     }

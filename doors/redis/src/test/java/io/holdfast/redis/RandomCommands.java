@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 final class RandomCommands {
     /**
      * Commands with placeholders: K key, V value or member, N small number, T lifetime in ms, F score, B bound of
-     * scores, O name of an option.
+     * scores, O name of an option. {@code OlderLevelsTest} depends on this list, so new commands go into the next one.
      */
     private static final List<String> TEMPLATES = """
             set K V
@@ -134,6 +134,80 @@ final class RandomCommands {
             del
             """.lines().toList();
 
+    /**
+     * The commands of feature level 6, with more placeholders: A time of day, S end of a list, D database, W timeout.
+     */
+    private static final List<String> LATER_TEMPLATES = """
+            set K V PXAT A
+            set K V NX EXAT A GET
+            set K V EX T PXAT A
+            getex K
+            getex K PX T
+            getex K EXAT A
+            getex K pxat A
+            getex K persist
+            getex K O T
+            getrange K N N
+            substr K N N
+            expireat K A
+            pexpireat K A
+            pexpireat K A O
+            expiretime K
+            pexpiretime K
+            select D
+            select D
+            move K D
+            sadd K V
+            sadd K V V V
+            sadd K N N V
+            srem K V V
+            scard K
+            sismember K V
+            smismember K V V
+            smembers K
+            smove K K V
+            spop K 0
+            spop K 99
+            spop K -1
+            srandmember K 99
+            srandmember K 0
+            sinter K K
+            sunion K K K
+            sdiff K K
+            sinterstore K K K
+            sunionstore K K K
+            sdiffstore K K K
+            sintercard N K K
+            sintercard 2 K K limit N
+            sscan K 0 match V
+            hscan K 0 count N
+            zscan K 0 match *
+            lmove K K S S
+            rpoplpush K K
+            lmpop 2 K K S
+            lmpop N K S count N
+            blpop K K W
+            brpop K W
+            blmove K K S S W
+            brpoplpush K K W
+            blmpop W 2 K K S count N
+            bzpopmin K K W
+            bzpopmax K W
+            """.lines().toList();
+
+    /** Commands whose reply is in any order in Redis. */
+    static final List<String> UNORDERED =
+            List.of("keys", "smembers", "spop", "srandmember", "sinter", "sunion", "sdiff", "sscan");
+
+    /** In seconds the first two are far in the future, and in milliseconds only the third and fourth. */
+    private static final String[] TIMES_OF_DAY = {
+        "4000000000", "4100000000", "4000000000000", "4100000000000", "0", "-1", "x"
+    };
+
+    private static final String[] SIDES = {"left", "LEFT", "right", "right", "x"};
+    private static final String[] DATABASES = {"0", "0", "1", "1", "15", "16", "-1", "x", "9999999999"};
+    private static final String[] TIMEOUTS = {"0", "1", "1", "0.5", "-1", "x"};
+
     private static final String[] KEYS = {"lock", "lock:2", "queue", "token"};
     private static final String[] VALUES = {
         "a",
@@ -165,9 +239,18 @@ final class RandomCommands {
     private final Random random;
     private final List<String> scripts;
 
+    private final List<String> templates = new ArrayList<>(TEMPLATES);
+
     RandomCommands(long seed, List<String> scripts) {
         random = new Random(seed);
         this.scripts = scripts;
+    }
+
+    /** Adds the commands of feature level 6. */
+    RandomCommands withLaterCommands() {
+        templates.addAll(LATER_TEMPLATES);
+        templates.addAll(LATER_TEMPLATES);
+        return this;
     }
 
     /** Reads the scripts of lock libraries that the tests come with. */
@@ -182,8 +265,17 @@ final class RandomCommands {
         }
     }
 
+    /** Reads the lines of a resource. */
+    static List<String> lines(String resource) throws IOException {
+        try (InputStream file = RandomCommands.class.getResourceAsStream(resource)) {
+            return new String(file.readAllBytes(), StandardCharsets.UTF_8)
+                    .lines()
+                    .toList();
+        }
+    }
+
     List<String> next() {
-        return random.nextInt(3) == 0 ? script() : fill(pick(TEMPLATES));
+        return random.nextInt(3) == 0 ? script() : fill(pick(templates));
     }
 
     private List<String> fill(String template) {
@@ -198,6 +290,10 @@ final class RandomCommands {
                         case "F" -> pick(SCORES);
                         case "B" -> pick(BOUNDS);
                         case "O" -> pick(OPTIONS);
+                        case "A" -> pick(TIMES_OF_DAY);
+                        case "S" -> pick(SIDES);
+                        case "D" -> pick(DATABASES);
+                        case "W" -> pick(TIMEOUTS);
                         default -> word;
                     });
         }
@@ -208,9 +304,9 @@ final class RandomCommands {
     private List<String> script() {
         List<String> command = new ArrayList<>(List.of("eval"));
         if (random.nextInt(6) == 0) {
-            List<String> inner = fill(pick(TEMPLATES));
-            while (inner.getFirst().equals("keys")) { // Redis gives them in any order
-                inner = fill(pick(TEMPLATES));
+            List<String> inner = fill(pick(templates));
+            while (UNORDERED.contains(inner.getFirst())) { // Redis gives them in any order
+                inner = fill(pick(templates));
             }
             String call = random.nextBoolean() ? "redis.call(unpack(ARGV))" : "redis.pcall(unpack(ARGV))";
             command.add(pick(new String[] {

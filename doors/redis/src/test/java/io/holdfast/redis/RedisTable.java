@@ -9,12 +9,14 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** A lock table with the Redis keyspace, at a chosen feature level. */
 final class RedisTable {
@@ -22,6 +24,11 @@ final class RedisTable {
 
     LockTable table = new LockTable(Limits.DEFAULT, List.of(ReplicatedKeyspace.TYPE));
     long nowNanos;
+    long wallMillis = 1;
+
+    /** The messages of all entries, in log order. */
+    final List<KeyspaceMessage> messages = new ArrayList<>();
+
     private long requests;
 
     RedisTable(int featureLevel) {
@@ -29,8 +36,18 @@ final class RedisTable {
     }
 
     List<Outcome> apply(List<Command> entry) {
-        return table.apply(new Position(table.appliedIndex() + 1, nowNanos, 1), entry)
-                .outcomes();
+        var applied = table.apply(new Position(table.appliedIndex() + 1, nowNanos, wallMillis), entry);
+        for (int i = -1; i < entry.size(); i++) {
+            if (i >= 0 && applied.outcomes().get(i) instanceof Outcome.KeyspaceReply reply) {
+                reply.messages().forEach(message -> messages.add(KeyspaceMessage.decode(message)));
+            }
+            for (var message : applied.messages()) {
+                if (message.command() == i) {
+                    messages.add(KeyspaceMessage.decode(message.content()));
+                }
+            }
+        }
+        return applied.outcomes();
     }
 
     static Command command(List<String> words) {
@@ -87,6 +104,24 @@ final class RedisTable {
     void acquire(String name, String owner) {
         apply(List.of(
                 new Command.Acquire(new LeaseOwner.OneShot(owner), new LockName(name), request(), 60 * SECOND, 0, "")));
+    }
+
+    void release(String name, String owner) {
+        apply(List.of(
+                new Command.Release(new LeaseOwner.OneShot(owner), new LockName(name), request(), Optional.empty())));
+    }
+
+    /** Advances the lease time with an entry that has no commands. */
+    void tick(long millis) {
+        nowNanos += millis * 1_000_000;
+        apply(List.of());
+    }
+
+    /** {@return the messages since the last call} */
+    List<KeyspaceMessage> takeMessages() {
+        List<KeyspaceMessage> taken = List.copyOf(messages);
+        messages.clear();
+        return taken;
     }
 
     /** {@return the records of all keys} */

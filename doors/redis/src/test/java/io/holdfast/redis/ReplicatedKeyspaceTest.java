@@ -19,7 +19,7 @@ import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.view.LockView;
 import io.holdfast.core.view.TokenStatus;
-import io.holdfast.redis.keyspace.Keyspace.PublishedMessage;
+import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
 import java.util.List;
@@ -139,8 +139,8 @@ class ReplicatedKeyspaceTest {
     @Test
     void messages_and_all_kinds_of_replies_reach_the_client() {
         Outcome.KeyspaceReply published = send(List.of("PUBLISH", "c:1", "\u00ff:"));
-        assertThat(published.messages().stream().map(ReplicatedKeyspace::decodeMessage))
-                .containsExactly(new PublishedMessage("c:1", "\u00ff:"));
+        assertThat(published.messages().stream().map(KeyspaceMessage::decode))
+                .containsExactly(new KeyspaceMessage.Published("c:1", "\u00ff:"));
         redis("ZADD", "z", "1.5", "a");
         assertThat(redis("ZSCORE", "z", "a")).isEqualTo(new RedisReply.Decimal(1.5));
         assertThat(redis("EVAL", "return {1, {'a:', false}, redis.error_reply('ERR x')}", "0"))

@@ -73,6 +73,8 @@ public final class RespConnection implements AutoCloseable {
                 int count = Integer.parseInt(line);
                 yield count < 0 ? RedisReply.NULL_ARRAY : new RedisReply.Array(readReplies(count));
             }
+            case '#' -> new RedisReply.Bool(line.equals("t"));
+            case '~' -> new RedisReply.Members(readReplies(Integer.parseInt(line)));
             case '%' -> new RedisReply.Mapping(readReplies(2 * Integer.parseInt(line)));
             default -> throw new IOException("unexpected reply: " + (char) type + line);
         };

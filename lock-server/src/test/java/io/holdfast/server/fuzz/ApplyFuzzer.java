@@ -72,7 +72,7 @@ final class ApplyFuzzer {
     }
 
     private void run(int entries, int featureLevel, int size) {
-        RandomEntries random = new RandomEntries(seed, size);
+        RandomEntries random = new RandomEntries(seed, size, featureLevel);
         LockTable table = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
         List<Command> setup = new ArrayList<>(List.of(new Command.RaiseFeatureLevel(featureLevel)));
         // By name, so that this program also runs with the classes of a release that has no such limit.

@@ -2,6 +2,7 @@ package io.holdfast.server.fuzz;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.core.command.Command;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
@@ -51,18 +52,39 @@ final class RandomEntries {
             "lpop list 9",
             "zpopmin zset");
 
+    private static final List<String> LATER = List.of(
+            "sadd set V V",
+            "smembers set",
+            "holdfast.notifications KEAmn",
+            "holdfast.tracking",
+            "holdfast.wait V 0 blpop lock1 list 0");
+
+    /** The commands below feature level 6. A test compares the results for them with those of an older release. */
+    private static final List<String> OLDER_COMMANDS = List.of("""
+            append dbsize decr decrby del echo eval evalsha exists expire get getdel getset hdel hexists hget hgetall
+            hincrby hkeys hlen hmget hmset holdfast.exec holdfast.lock holdfast.revision holdfast.token hset hsetnx
+            hstrlen hvals incr incrby keys lindex llen lpop lpush lpushx lrange lrem lset ltrim mget mset msetnx
+            persist pexpire ping psetex pttl publish rpop rpush rpushx scan script set setex setnx spublish strlen
+            ttl type unlink zadd zcard zcount zincrby zmscore zpopmax zpopmin zrange zrangebyscore zrank zrem
+            zremrangebyrank zremrangebyscore zrevrange zrevrangebyscore zrevrank zscore""".split("\\s+", -1));
+
     private final Random random;
     private final int size;
     private final RandomScripts scripts;
-    private final List<RedisCommand> commands = List.copyOf(CommandTable.COMMANDS.values());
+    private final boolean isLater;
+    private final List<RedisCommand> commands;
     private long requests;
     private long nowNanos;
 
     /** Creates a generator whose scripts make strings of up to {@code size} bytes. Other sizes follow from it. */
-    RandomEntries(long seed, int size) {
+    RandomEntries(long seed, int size, int featureLevel) {
+        this.isLater = featureLevel >= FeatureLevel.REDIS_LIBRARIES;
+        this.commands = CommandTable.COMMANDS.values().stream()
+                .filter(it -> isLater || OLDER_COMMANDS.contains(it.name()))
+                .toList();
         this.random = new Random(seed);
         this.size = size;
-        this.scripts = new RandomScripts(random, size);
+        this.scripts = new RandomScripts(random, size, isLater);
     }
 
     /** {@return the lease time of the last entry} */
@@ -115,7 +137,8 @@ final class RandomEntries {
         }
         List<String> words = new ArrayList<>();
         if (kind < 7) {
-            for (String word : pick(COMMON).split(" ", -1)) {
+            for (String word :
+                    pick(isLater && random.nextInt(4) == 0 ? LATER : COMMON).split(" ", -1)) {
                 words.add(word.replace("V", text(20_000)));
             }
         } else {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.protocol.DurationText;
+import io.holdfast.redis.script.LuaDialect;
 import io.holdfast.redis.script.LuaScript;
 import io.holdfast.redis.script.ScriptRefusedException;
 import io.holdfast.redis.value.CommandException;
@@ -114,9 +115,10 @@ class ParserFuzzTest {
                         "local a, b = redis.pcall('x', unpack(KEYS)) repeat local x = not a until x == nil or b return {err = 'E'}"),
                 CommandException.class,
                 input -> {
-                    LuaScript script = LuaScript.compile(input);
+                    LuaScript script = LuaScript.compile(input, LuaDialect.FULL);
                     try {
                         script.run(
+                                LuaDialect.FULL,
                                 List.of("key", "other"),
                                 List.of("argument"),
                                 command -> command.size() % 2 == 0

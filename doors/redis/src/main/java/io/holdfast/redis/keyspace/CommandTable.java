@@ -1,7 +1,9 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.keyspace.RedisCommand.Handler;
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
+import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisReply;
 import java.util.Arrays;
 import java.util.Collections;
@@ -11,6 +13,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** All commands on data, by name, and the names of the other commands of Redis 7.0. */
 public final class CommandTable {
@@ -24,7 +27,7 @@ public final class CommandTable {
             replicaof reset role save select shutdown slaveof slowlog ssubscribe subscribe sunsubscribe sync unsubscribe unwatch
             wait watch acl cluster eval_ro evalsha_ro""");
 
-    /** Commands on data that Redis has and Holdfast has not. */
+    /** Commands on data that Redis has, and that Holdfast lacks at some or all feature levels. */
     private static final SortedSet<String> UNSUPPORTED = words("""
             bitcount bitfield bitfield_ro bitop bitpos blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin copy dump
             expireat expiretime flushall flushdb geoadd geodist geohash geopos georadius georadius_ro georadiusbymember
@@ -36,8 +39,19 @@ public final class CommandTable {
             xrevrange xsetid xtrim zdiff zdiffstore zinter zintercard zinterstore zlexcount zmpop zrandmember zrangebylex
             zrangestore zremrangebylex zrevrangebylex zscan zunion zunionstore""");
 
-    /** The commands by name. */
-    public static final SortedMap<String, RedisCommand> COMMANDS = commands();
+    /** Commands that only the server sends, on behalf of a connection. */
+    private static final SortedSet<String> INTERNAL = words(
+            "holdfast.exec holdfast.revision holdfast.wait holdfast.leave holdfast.notifications holdfast.tracking");
+
+    /** Redis 7.0 has the other blocking commands in scripts, where they do not wait. */
+    private static final SortedSet<String> FORBIDDEN_IN_SCRIPTS =
+            words("blpop brpop brpoplpush blmove bzpopmin bzpopmax holdfast.wait holdfast.leave");
+
+    /** The commands below {@link FeatureLevel#REDIS_LIBRARIES}. */
+    private static final SortedMap<String, RedisCommand> BASIC = basicCommands();
+
+    /** The commands of the newest feature level, by name. */
+    public static final SortedMap<String, RedisCommand> COMMANDS = allCommands();
 
     private CommandTable() {}
 
@@ -45,7 +59,18 @@ public final class CommandTable {
         return new TreeSet<>(Arrays.asList(text.split("\\s+", 0)));
     }
 
-    private static SortedMap<String, RedisCommand> commands() {
+    private static SortedMap<String, RedisCommand> allCommands() {
+        TreeMap<String, RedisCommand> commands = new TreeMap<>(BASIC);
+        KeyCommands.addLaterTo(commands);
+        StringCommands.addLaterTo(commands);
+        ListCommands.addLaterTo(commands);
+        BlockingCommands.addTo(commands);
+        SetCommands.addTo(commands);
+        ScriptCommands.addLaterTo(commands);
+        return Collections.unmodifiableSortedMap(commands);
+    }
+
+    private static SortedMap<String, RedisCommand> basicCommands() {
         TreeMap<String, RedisCommand> commands = new TreeMap<>();
         KeyCommands.addTo(commands);
         StringCommands.addTo(commands);
@@ -70,6 +95,31 @@ public final class CommandTable {
             int lastKey,
             Handler handler) {
         commands.put(name, new RedisCommand(name, arity, kind, firstKey, lastKey, handler));
+    }
+
+    /** {@return the command with a name in lower case; null if a feature level does not have it} */
+    static @Nullable RedisCommand find(String name, int featureLevel) {
+        return (featureLevel >= FeatureLevel.REDIS_LIBRARIES ? COMMANDS : BASIC).get(name);
+    }
+
+    /** {@return whether a command exists only from {@link FeatureLevel#REDIS_LIBRARIES} on} */
+    public static boolean isLater(String name) {
+        return COMMANDS.containsKey(name) && !BASIC.containsKey(name);
+    }
+
+    /** {@return whether clients cannot send a command, because only the server does} */
+    public static boolean isInternal(String name) {
+        return INTERNAL.contains(name);
+    }
+
+    static boolean isForbiddenInScripts(String name) {
+        return FORBIDDEN_IN_SCRIPTS.contains(name);
+    }
+
+    static void checkSyntax(boolean isValid) {
+        if (!isValid) {
+            throw new CommandException("ERR syntax error");
+        }
     }
 
     static boolean isUnsupported(String name) {

@@ -3,7 +3,7 @@ package io.holdfast.redis.keyspace;
 import static io.holdfast.redis.value.RedisNumbers.integerArgument;
 
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
-import io.holdfast.redis.keyspace.StoredValue.Hash;
+import io.holdfast.redis.keyspace.store.StoredValue.Hash;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
@@ -72,6 +72,7 @@ final class HashCommands {
             boolean free = field(keyspace, arguments.get(1), arguments.get(2)) == null;
             if (free) {
                 keyspace.write(arguments.get(1), Hash.class, Hash::new).put(arguments.get(2), arguments.get(3));
+                keyspace.announce('h', "hset", arguments.get(1));
             }
             return RedisReply.of(free);
         });
@@ -83,6 +84,9 @@ final class HashCommands {
                     keyspace.write(arguments.get(1), Hash.class, Hash::new).remove(field);
                     removed++;
                 }
+            }
+            if (removed > 0) {
+                keyspace.announce('h', "hdel", arguments.get(1));
             }
             return new RedisReply.Int(removed);
         });
@@ -118,6 +122,7 @@ final class HashCommands {
         for (int i = 2; i < arguments.size(); i += 2) {
             created += hash.put(arguments.get(i), arguments.get(i + 1)) ? 1 : 0;
         }
+        keyspace.announce('h', "hset", arguments.get(1));
         return created;
     }
 
@@ -132,6 +137,7 @@ final class HashCommands {
             throw new CommandException("ERR increment or decrement would overflow");
         }
         keyspace.write(arguments.get(1), Hash.class, Hash::new).put(arguments.get(2), Long.toString(sum));
+        keyspace.announce('h', "hincrby", arguments.get(1));
         return new RedisReply.Int(sum);
     }
 }

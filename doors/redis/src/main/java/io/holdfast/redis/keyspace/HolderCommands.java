@@ -1,8 +1,11 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.redis.keyspace.store.StoredKey;
+import io.holdfast.redis.keyspace.store.StoredValue;
 import io.holdfast.redis.value.RedisNumbers;
 import java.util.List;
-import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes renewals and releases, which are exempt from rate limits and have priority under overload. The Redis
@@ -12,18 +15,33 @@ public final class HolderCommands {
     /** Renewals and releases are short. The limit keeps the check quick. */
     static final int MAX_BYTES = 8 << 10;
 
-    private static final List<String> ALWAYS = List.of("expire", "pexpire", "del", "unlink", "getdel", "hdel");
+    private static final List<String> ALWAYS = List.of(
+            "expire",
+            "pexpire",
+            "del",
+            "unlink",
+            "getdel",
+            "hdel",
+            "expireat",
+            "pexpireat",
+            "getex",
+            "srem",
+            "holdfast.leave");
 
     private HolderCommands() {}
 
     /**
      * Tells whether a command can only renew or release, for any sender.
      *
-     * @param command its name and arguments
+     * @param request its name and arguments, after the {@link RequestOptions} if it has any
      * @return whether it changes an expiry or deletes, or is a transaction of such commands
      */
-    public static boolean renewsOrReleases(List<String> command) {
+    public static boolean renewsOrReleases(List<String> request) {
+        List<String> command = RequestOptions.removeFrom(request);
         String name = CommandTable.lowerCase(command.getFirst());
+        if (name.equals(BlockingCommands.WAIT)) {
+            return number(command, 2) > 0; // the client has a ticket, and keeps its place
+        }
         if (!name.equals("holdfast.exec")) {
             return ALWAYS.contains(name);
         }
@@ -46,10 +64,10 @@ public final class HolderCommands {
     }
 
     /**
-     * Tells whether a command names a key together with its owner: the value of a string, or a field of a hash.
-     * Outcomes in a full store depend on the result, so a change needs a new feature level.
+     * Tells whether a command names a key together with its owner: the value of a string, a field of a hash or a member
+     * of a set. Outcomes in a full store depend on the result, so a change needs a new feature level.
      */
-    static boolean namesOwner(List<String> command, Map<String, StoredKey> keys) {
+    static boolean namesOwner(List<String> command, Function<String, @Nullable StoredKey> keys) {
         String name = CommandTable.lowerCase(command.getFirst());
         boolean isScript = name.equals("eval") || name.equals("evalsha");
         // SET NX and SETNX can only acquire.
@@ -60,10 +78,11 @@ public final class HolderCommands {
             return false;
         }
         List<String> others = command.subList(key + 1, command.size());
-        StoredKey stored = keys.get(command.get(key));
+        StoredKey stored = keys.apply(command.get(key));
         return switch (stored == null ? null : stored.value) {
             case StoredValue.Text text -> others.contains(text.value());
             case StoredValue.Hash hash -> others.stream().anyMatch(hash.fields::containsKey);
+            case StoredValue.PlainSet set -> others.stream().anyMatch(set.members::contains);
             case null, default -> false;
         };
     }

@@ -1,5 +1,6 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.redis.keyspace.store.KeyRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

@@ -3,8 +3,12 @@ package io.holdfast.redis.keyspace;
 import static io.holdfast.redis.value.RedisNumbers.integerArgument;
 
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
+import io.holdfast.redis.keyspace.store.Databases;
+import io.holdfast.redis.keyspace.store.StoredKey;
+import io.holdfast.redis.keyspace.store.StoredValue;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.GlobPattern;
+import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +19,9 @@ import java.util.function.Predicate;
 
 /** Commands on keys of any type: whether they exist, when they expire, and their names. */
 final class KeyCommands {
+    /** The units of work for writing a score that is no small integer. */
+    private static final int WORK_PER_DECIMAL = 100;
+
     private KeyCommands() {}
 
     static void addTo(Map<String, RedisCommand> commands) {
@@ -46,6 +53,82 @@ final class KeyCommands {
                 commands, "echo", 2, Kind.READ, 0, 0, (keyspace, arguments) -> new RedisReply.Bulk(arguments.get(1)));
         CommandTable.add(commands, "publish", 3, Kind.WRITE, 0, 0, KeyCommands::publish);
         CommandTable.add(commands, "spublish", 3, Kind.WRITE, 0, 0, KeyCommands::publish);
+    }
+
+    /** Adds the commands of feature level 6. */
+    static void addLaterTo(Map<String, RedisCommand> commands) {
+        CommandTable.add(
+                commands, "expireat", -3, Kind.WRITE, (keyspace, arguments) -> expire(keyspace, arguments, 1000));
+        CommandTable.add(
+                commands, "pexpireat", -3, Kind.WRITE, (keyspace, arguments) -> expire(keyspace, arguments, 1));
+        CommandTable.add(commands, "expiretime", 2, Kind.READ, (keyspace, arguments) -> {
+            long millis = endMillis(keyspace, arguments.get(1));
+            return new RedisReply.Int(millis < 0 ? millis : millis / 1000 + (millis % 1000 >= 500 ? 1 : 0));
+        });
+        CommandTable.add(
+                commands,
+                "pexpiretime",
+                2,
+                Kind.READ,
+                (keyspace, arguments) -> new RedisReply.Int(endMillis(keyspace, arguments.get(1))));
+        CommandTable.add(commands, "time", 1, Kind.READ, 0, 0, (keyspace, arguments) -> {
+            long millis = keyspace.wallTimeMillis();
+            return RedisReply.strings(List.of(Long.toString(millis / 1000), Long.toString(millis % 1000 * 1000)));
+        });
+        CommandTable.add(commands, "select", 2, Kind.READ, 0, 0, (keyspace, arguments) -> {
+            keyspace.select(Databases.parse(arguments.get(1)));
+            return RedisReply.OK;
+        });
+        CommandTable.add(commands, "move", 3, Kind.GROW, KeyCommands::move);
+        CommandTable.add(
+                commands,
+                "hscan",
+                -3,
+                Kind.READ,
+                (keyspace, arguments) -> scanValue(keyspace, arguments, StoredValue.Hash.class));
+        CommandTable.add(
+                commands,
+                "sscan",
+                -3,
+                Kind.READ,
+                (keyspace, arguments) -> scanValue(keyspace, arguments, StoredValue.PlainSet.class));
+        CommandTable.add(
+                commands,
+                "zscan",
+                -3,
+                Kind.READ,
+                (keyspace, arguments) -> scanValue(keyspace, arguments, StoredValue.SortedSet.class));
+    }
+
+    /** Moves a key to another database. There it is another lock, with a new token. */
+    private static RedisReply move(Keyspace keyspace, List<String> arguments) {
+        String key = arguments.get(1);
+        int source = keyspace.database();
+        int target = Databases.parse(arguments.get(2));
+        if (target == source) {
+            throw new CommandException("ERR source and destination objects are the same");
+        }
+        StoredValue value = keyspace.read(key, StoredValue.class);
+        if (value == null) {
+            return RedisReply.of(false);
+        }
+        long deadline = keyspace.deadlineMillis(key).orElseThrow();
+        long timeOfDay = keyspace.timeOfDayMillis(key);
+        try {
+            keyspace.select(target);
+            if (keyspace.exists(key)) {
+                return RedisReply.of(false);
+            }
+            keyspace.set(key, keyspace.copy(value), deadline);
+            keyspace.noteTimeOfDay(key, timeOfDay);
+            keyspace.select(source);
+            keyspace.delete(key, 'g', "move_from");
+            keyspace.select(target);
+            keyspace.announce('g', "move_to", key);
+            return RedisReply.of(true);
+        } finally {
+            keyspace.select(source);
+        }
     }
 
     private static RedisReply count(List<String> arguments, Predicate<String> test) {
@@ -87,26 +170,51 @@ final class KeyCommands {
         if (gt && lt) {
             throw new CommandException("ERR GT and LT options at the same time are not compatible");
         }
+        String command = CommandTable.lowerCase(arguments.getFirst());
+        boolean isTimeOfDay = command.endsWith("at");
         long time = integerArgument(arguments.get(2));
-        if (time > (KeyHolds.NO_DEADLINE - 1 - keyspace.nowMillis()) / unitMillis
-                || time < Long.MIN_VALUE / unitMillis) {
-            throw invalidTime(CommandTable.lowerCase(arguments.getFirst()));
+        long latest = isTimeOfDay ? Long.MAX_VALUE : KeyHolds.NO_DEADLINE - 1 - keyspace.nowMillis();
+        if (time > latest / unitMillis || time < Long.MIN_VALUE / unitMillis) {
+            throw invalidTime(command);
         }
-        long deadline = keyspace.nowMillis() + time * unitMillis;
-        OptionalLong current = keyspace.deadlineMillis(arguments.get(1));
-        boolean refused = current.isEmpty()
-                || (nx && current.getAsLong() != KeyHolds.NO_DEADLINE)
-                || (xx && current.getAsLong() == KeyHolds.NO_DEADLINE)
-                || (gt && deadline <= current.getAsLong())
-                || (lt && deadline >= current.getAsLong());
-        return RedisReply.of(!refused && keyspace.setDeadline(arguments.get(1), deadline));
+        String key = arguments.get(1);
+        long millis = time * unitMillis;
+        long deadline = isTimeOfDay ? keyspace.deadlineAt(millis) : keyspace.nowMillis() + millis;
+        OptionalLong current = keyspace.deadlineMillis(key);
+        if (current.isEmpty()) {
+            return RedisReply.of(false);
+        }
+        boolean expires = current.getAsLong() != KeyHolds.NO_DEADLINE;
+        // Times of day are compared as the clients gave them, because the two clocks do not advance in step.
+        int order = isTimeOfDay && expires
+                ? Long.compare(millis, endMillis(keyspace, key))
+                : Long.compare(deadline, current.getAsLong());
+        if ((nx && expires)
+                || (xx && !expires)
+                || (gt && order <= 0)
+                || (lt && order >= 0)
+                || !keyspace.setDeadline(key, deadline)) {
+            return RedisReply.of(false);
+        }
+        keyspace.noteTimeOfDay(key, isTimeOfDay ? millis : 0);
+        return RedisReply.of(true);
+    }
+
+    /** {@return the time of day at which a key ends, in ms since 1970; negative as for {@code PTTL}} */
+    private static long endMillis(Keyspace keyspace, String key) {
+        long rest = remainingMillis(keyspace, key);
+        if (rest < 0) {
+            return rest;
+        }
+        long given = keyspace.timeOfDayMillis(key);
+        return given > 0 ? given : rest + Math.min(keyspace.wallTimeMillis(), Long.MAX_VALUE - rest);
     }
 
     static CommandException invalidTime(String command) {
         return new CommandException("ERR invalid expire time in '" + command + "' command");
     }
 
-    private static RedisReply persist(Keyspace keyspace, List<String> arguments) {
+    static RedisReply persist(Keyspace keyspace, List<String> arguments) {
         OptionalLong deadline = keyspace.deadlineMillis(arguments.get(1));
         return RedisReply.of(deadline.isPresent()
                 && deadline.getAsLong() != KeyHolds.NO_DEADLINE
@@ -124,8 +232,8 @@ final class KeyCommands {
     private static RedisReply keys(Keyspace keyspace, List<String> arguments) {
         TreeSet<String> found = new TreeSet<>();
         for (StoredKey key : keyspace.keysFrom(0)) {
-            if (GlobPattern.matches(arguments.get(1), key.name, keyspace.budget())) {
-                found.add(key.name);
+            if (GlobPattern.matches(arguments.get(1), keyspace.keyOf(key), keyspace.budget())) {
+                found.add(keyspace.keyOf(key));
                 if (found.size() > keyspace.limits.maxKeysReply()) {
                     throw new CommandException("ERR more than " + keyspace.limits.maxKeysReply()
                             + " keys match; use SCAN instead of KEYS");
@@ -137,34 +245,10 @@ final class KeyCommands {
 
     /** The cursor is the fencing token at which the next call begins, so a key that stays is listed exactly once. */
     private static RedisReply scan(Keyspace keyspace, List<String> arguments) {
-        long cursor;
-        try {
-            cursor = Long.parseUnsignedLong(arguments.get(1));
-        } catch (NumberFormatException e) {
-            throw new CommandException("ERR invalid cursor");
-        }
-        long count = 10;
-        String pattern = "*";
-        String type = "";
-        for (int i = 2; i < arguments.size(); i += 2) {
-            String option = CommandTable.lowerCase(arguments.get(i));
-            if (i + 1 == arguments.size()) {
-                throw new CommandException("ERR syntax error");
-            }
-            String value = arguments.get(i + 1);
-            switch (option) {
-                case "count" -> {
-                    count = integerArgument(value);
-                    if (count < 1) {
-                        throw new CommandException("ERR syntax error");
-                    }
-                }
-                case "match" -> pattern = value;
-                case "type" -> type = CommandTable.lowerCase(value);
-                default -> throw new CommandException("ERR syntax error");
-            }
-        }
-        long most = Math.min(count, keyspace.limits.maxKeysReply());
+        long cursor = cursor(arguments.get(1));
+        ScanOptions options = ScanOptions.of(arguments.subList(2, arguments.size()), true);
+        long most = Math.min(options.count, keyspace.limits.maxKeysReply());
+
         long next = 0;
         List<String> found = new ArrayList<>();
         long looked = 0;
@@ -173,12 +257,68 @@ final class KeyCommands {
                 next = key.token;
                 break;
             }
-            if (GlobPattern.matches(pattern, key.name, keyspace.budget())
-                    && (type.isEmpty() || type.equals(key.value.type()))) {
-                found.add(key.name);
+            if (GlobPattern.matches(options.pattern, keyspace.keyOf(key), keyspace.budget())
+                    && (options.type.isEmpty() || options.type.equals(key.value.type()))) {
+                found.add(keyspace.keyOf(key));
             }
         }
         return new RedisReply.Array(List.of(new RedisReply.Bulk(Long.toString(next)), RedisReply.strings(found)));
+    }
+
+    private static long cursor(String argument) {
+        try {
+            return Long.parseUnsignedLong(argument);
+        } catch (NumberFormatException e) {
+            throw new CommandException("ERR invalid cursor");
+        }
+    }
+
+    private record ScanOptions(long count, String pattern, String type) {
+        static ScanOptions of(List<String> words, boolean allowsType) {
+            long count = 10;
+            String pattern = "*";
+            String type = "";
+            for (int i = 0; i < words.size(); i += 2) {
+                String option = CommandTable.lowerCase(words.get(i));
+                CommandTable.checkSyntax(i + 1 < words.size());
+                String value = words.get(i + 1);
+                if (option.equals("count")) {
+                    count = integerArgument(value);
+                    CommandTable.checkSyntax(count >= 1);
+                } else if (option.equals("match")) {
+                    pattern = value;
+                } else {
+                    CommandTable.checkSyntax(option.equals("type") && allowsType);
+                    type = CommandTable.lowerCase(value);
+                }
+            }
+            return new ScanOptions(count, pattern, type);
+        }
+    }
+
+    /** Returns all matching elements of a value in one call, as Redis does for a small one. */
+    private static RedisReply scanValue(Keyspace keyspace, List<String> arguments, Class<? extends StoredValue> type) {
+        cursor(arguments.get(2));
+        StoredValue value = keyspace.read(arguments.get(1), type);
+        List<String> found = new ArrayList<>();
+        if (value != null) {
+            String pattern = ScanOptions.of(arguments.subList(3, arguments.size()), false).pattern;
+            Predicate<String> matches = name -> GlobPattern.matches(pattern, name, keyspace.budget());
+            keyspace.chargeElements(2L * value.size());
+            if (value instanceof StoredValue.Hash hash) {
+                hash.fields.entrySet().stream()
+                        .filter(it -> matches.test(it.getKey()))
+                        .forEach(it -> found.addAll(List.of(it.getKey(), it.getValue())));
+            } else if (value instanceof StoredValue.PlainSet set) {
+                set.members.stream().filter(matches).forEach(found::add);
+            } else if (value instanceof StoredValue.SortedSet set) {
+                set.members.stream().filter(it -> matches.test(it.name())).forEach(it -> {
+                    keyspace.budget().chargeWork(RedisNumbers.isSmallInteger(it.score()) ? 1 : WORK_PER_DECIMAL);
+                    found.addAll(List.of(it.name(), RedisNumbers.text(it.score(), 17)));
+                });
+            }
+        }
+        return new RedisReply.Array(List.of(new RedisReply.Bulk("0"), RedisReply.strings(found)));
     }
 
     private static RedisReply ping(Keyspace keyspace, List<String> arguments) {

@@ -1,12 +1,13 @@
 package io.holdfast.redis.keyspace;
 
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.redis.keyspace.store.StoredKey;
 import java.util.Optional;
 
 /** The lock table as a keyspace sees it: each key is a hold of the lock with the same name. */
 public interface KeyHolds {
     /** The deadline of a hold that does not expire. */
-    long NO_DEADLINE = Long.MAX_VALUE;
+    long NO_DEADLINE = StoredKey.NO_DEADLINE;
 
     /**
      * Looks for a hold by a client that does not use this keyspace.
@@ -40,6 +41,11 @@ public interface KeyHolds {
     /** {@return the feature level of the store} */
     default int featureLevel() {
         return FeatureLevel.NEWEST;
+    }
+
+    /** {@return the leader's wall clock in the present log entry, in ms since 1970} */
+    default long wallTimeMillis() {
+        return 0;
     }
 
     /** {@return the bytes by which the store can still grow} */

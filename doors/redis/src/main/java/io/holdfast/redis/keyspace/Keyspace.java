@@ -4,27 +4,29 @@ import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.OverBudgetException;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.redis.keyspace.StoredValue.Text;
-import io.holdfast.redis.script.CommandCaller;
+import io.holdfast.redis.keyspace.store.Databases;
+import io.holdfast.redis.keyspace.store.KeyStore;
+import io.holdfast.redis.keyspace.store.ListWaiters;
+import io.holdfast.redis.keyspace.store.LoadedScripts;
+import io.holdfast.redis.keyspace.store.StoredKey;
+import io.holdfast.redis.keyspace.store.StoredValue;
+import io.holdfast.redis.keyspace.store.StoredValue.Text;
+import io.holdfast.redis.script.LuaDialect;
 import io.holdfast.redis.script.LuaScript;
 import io.holdfast.redis.script.ScriptRefusedException;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -59,37 +61,11 @@ public final class Keyspace {
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** How the ids of snapshot records begin. */
-    private static final String KEY_RECORD = "key:";
-
-    private static final String REVISION_RECORD = "revision";
-
     final KeyspaceLimits limits;
     private final KeyHolds holds;
-    /**
-     * The order of this map differs between nodes, so all loops over it must sort the names. Colliding names cost O(log
-     * n), because strings are comparable.
-     */
-    private final Map<String, StoredKey> keys = new LinkedHashMap<>();
+    final KeyStore store = new KeyStore();
+    private final KeyEvents events = new KeyEvents(store);
 
-    private final TreeMap<Long, StoredKey> byToken = new TreeMap<>();
-    private final TreeSet<StoredKey> byDeadline = new TreeSet<>();
-
-    /** Ids of the snapshot records of scripts and of the revision that have changed since {@link #takeChanges}. */
-    private final Set<String> dirty = new LinkedHashSet<>();
-
-    final LoadedScripts scripts = new LoadedScripts(dirty::add);
-    private final MissingKeyWatches watches = new MissingKeyWatches(dirty::add);
-
-    /**
-     * Keys that have changed since then, and whether the snapshot contains them. A key that was created and deleted
-     * meanwhile is not listed.
-     */
-    private final Map<String, Boolean> dirtyKeys = new LinkedHashMap<>();
-
-    private long revision;
-    private long usedBytes;
-    private long keyHeapBytes;
     private long nowMillis;
 
     /** Keys as they were before the running request; null if they did not exist. */
@@ -101,7 +77,10 @@ public final class Keyspace {
     /** Keys that the running command has changed. */
     private final List<String> changed = new ArrayList<>();
 
-    private final List<PublishedMessage> messages = new ArrayList<>();
+    /** Keys that the running command has reported as read, or as missing. */
+    private final Set<String> reportedReads = new TreeSet<>();
+
+    private final List<KeyspaceMessage> messages = new ArrayList<>();
     private boolean inScript;
     private boolean inTransaction;
 
@@ -113,6 +92,10 @@ public final class Keyspace {
 
     /** The client of the running request, and the keys that it can use. */
     private KeyAccess access = KeyAccess.ALL;
+
+    private RequestOptions options = RequestOptions.NONE;
+    private int database;
+    private long randomDraws;
 
     private boolean isChanging;
 
@@ -134,17 +117,9 @@ public final class Keyspace {
      * What a command did.
      *
      * @param reply the reply to the client
-     * @param messages what the command published, in order
+     * @param messages what the command has published or caused, in order
      */
-    public record Result(RedisReply reply, List<PublishedMessage> messages) {}
-
-    /**
-     * A message for the subscribers of a channel.
-     *
-     * @param channel the channel
-     * @param text the message
-     */
-    public record PublishedMessage(String channel, String text) {}
+    public record Result(RedisReply reply, List<KeyspaceMessage> messages) {}
 
     /**
      * Runs one command.
@@ -157,11 +132,15 @@ public final class Keyspace {
     public Result execute(long leaseTimeNanos, List<String> command, Budget newBudget) {
         budget = newBudget;
         work = 0;
+        randomDraws = 0;
         expireDue(leaseTimeNanos); // a waiting client of another protocol gets the lock before this command
         try {
             access = KeyAccess.of(command);
             bytesPerAccessCheck = access.bytesPerCheck();
-            RedisReply reply = runWithinLimits(KeyAccess.removeFrom(command));
+            List<String> request = KeyAccess.removeFrom(command);
+            options = hasLibraries() ? RequestOptions.of(request) : RequestOptions.NONE;
+            database = options.database();
+            RedisReply reply = runWithinLimits(hasLibraries() ? RequestOptions.removeFrom(request) : request);
             return new Result(reply, List.copyOf(messages));
         } finally {
             reportHolds();
@@ -174,7 +153,7 @@ public final class Keyspace {
     /** Runs a request, and undoes it if it exceeds its budget or a limit. */
     private RedisReply runWithinLimits(List<String> command) {
         long freeBytes = freeBytesFor(command);
-        isSureToFit = !hasBudgets() || RequestLimits.isSureToFit(command, keys, freeBytes, bytesPerAccessCheck);
+        isSureToFit = !hasBudgets() || RequestLimits.isSureToFit(command, this::stored, freeBytes, bytesPerAccessCheck);
         try {
             RedisReply reply = run(command);
             if (!inTransaction) {
@@ -186,7 +165,7 @@ public final class Keyspace {
                         "ERR the command was executed, but its reply and messages are too large and were dropped");
             }
             Optional<String> limit =
-                    hasBudgets() ? RequestLimits.exceededLimit(before, keys, freeBytes) : Optional.empty();
+                    hasBudgets() ? RequestLimits.exceededLimit(before, store, freeBytes) : Optional.empty();
             return limit.isEmpty() ? reply : undoRequest(limit.get());
         } catch (OverBudgetException e) {
             return undoRequest(COMMAND_REFUSED + e.getMessage() + "; send smaller commands");
@@ -196,7 +175,7 @@ public final class Keyspace {
     /** The release scripts of some libraries create a small key, which must also be possible in a full store. */
     private long freeBytesFor(List<String> command) {
         long freeBytes = Math.max(0, holds.freeBytes());
-        return freeBytes < MAX_HOLDER_GROWTH && HolderCommands.namesOwner(command, keys)
+        return freeBytes < MAX_HOLDER_GROWTH && HolderCommands.namesOwner(command, this::stored)
                 ? Math.max(freeBytes, Math.min(MAX_HOLDER_GROWTH, holds.freeBytesWithReserve()))
                 : freeBytes;
     }
@@ -222,127 +201,62 @@ public final class Keyspace {
     }
 
     /** Advances the time, and removes a limited number of keys that are due. */
-    void expireDue(long leaseTimeNanos) {
+    public void expireDue(long leaseTimeNanos) {
         nowMillis = Math.ceilDiv(leaseTimeNanos, NANOS_PER_MILLI);
         removeDueKeys();
         reportHolds();
+        store.waiters.due(nowMillis).forEach(this::endWait);
     }
 
-    /** {@return the earliest deadline of a key, in ms, or {@link KeyHolds#NO_DEADLINE}} */
+    /** {@return the earliest deadline of a key or waiter, in ms, or {@link KeyHolds#NO_DEADLINE}} */
     long nextDeadlineMillis() {
-        return byDeadline.isEmpty() ? KeyHolds.NO_DEADLINE : byDeadline.first().deadlineMillis;
+        StoredKey first = store.firstToExpire();
+        return Math.min(
+                first == null ? KeyHolds.NO_DEADLINE : first.deadlineMillis, store.waiters.nextDeadlineMillis());
+    }
+
+    /** {@return the messages since the last call that no command has caused directly} */
+    public List<KeyspaceMessage> takeMessages() {
+        return events.take(nowMillis);
     }
 
     /** {@return whether a command looks like the renewal or release of a lock by its holder} */
     boolean isFromHolder(List<String> request) {
         List<String> command = KeyAccess.removeFrom(request);
-        return HolderCommands.renewsOrReleases(command) || HolderCommands.namesOwner(command, keys);
+        int number = RequestOptions.of(command).database();
+        return HolderCommands.renewsOrReleases(command)
+                || HolderCommands.namesOwner(
+                        RequestOptions.removeFrom(command), key -> store.get(Databases.nameOf(key, number)));
+    }
+
+    int featureLevel() {
+        return holds.featureLevel();
+    }
+
+    boolean hasLibraries() {
+        return holds.featureLevel() >= FeatureLevel.REDIS_LIBRARIES;
+    }
+
+    LuaDialect dialect() {
+        return hasLibraries() ? LuaDialect.FULL : LuaDialect.SUBSET;
+    }
+
+    /** {@return whether the keys have reached the limit that applies below feature level 5} */
+    boolean isFullWithoutBudgets() {
+        return !hasBudgets() && store.usedBytes() > limits.maxBytes();
     }
 
     private boolean hasBudgets() {
         return holds.featureLevel() >= FeatureLevel.BUDGETS;
     }
 
-    private boolean hasStrictKeys() {
+    boolean hasStrictKeys() {
         return holds.featureLevel() >= FeatureLevel.STRICT_KEYS;
     }
 
-    /** {@return an upper estimate of the heap of all keys and scripts, without their holds. The same on every node} */
-    public long heapBytes() {
-        return keyHeapBytes + scripts.heapBytes() + watches.heapBytes();
-    }
-
-    /** {@return the number of keys, also of those that are due} */
-    public int size() {
-        return keys.size();
-    }
-
-    // ---- snapshots ----
-
-    /**
-     * Takes the snapshot records that have changed since the last call, or since the keyspace was created or restored.
-     *
-     * @return records by id, in order; an empty one means that the record must be deleted
-     */
-    public SortedMap<String, Optional<String>> takeChanges() {
-        SortedMap<String, Optional<String>> changes = new TreeMap<>();
-        dirty.forEach(id -> changes.put(id, record(id)));
-        dirtyKeys.keySet().forEach(name -> changes.put(KEY_RECORD + name, record(KEY_RECORD + name)));
-        dirty.clear();
-        dirtyKeys.clear();
-        return changes;
-    }
-
-    /**
-     * Adds a snapshot record to a new keyspace. The records come in any order.
-     *
-     * @param id the id of the record
-     * @param content its content
-     * @throws IllegalArgumentException if the record is damaged
-     */
-    public void load(String id, String content) {
-        if (id.startsWith(KEY_RECORD)) {
-            StoredKey key = KeyRecord.read(id.substring(KEY_RECORD.length()), content);
-            insert(key);
-            dirtyKeys.remove(key.name);
-            revision = Math.max(revision, key.revision);
-        } else if (id.startsWith(LoadedScripts.RECORD)) {
-            scripts.restore(content);
-        } else if (id.startsWith(MissingKeyWatches.RECORD)) {
-            watches.restore(id, Long.parseLong(content));
-        } else if (id.equals(REVISION_RECORD)) {
-            revision = Math.max(revision, Long.parseLong(content));
-        } else {
-            throw new IllegalArgumentException("unknown record '" + id + "'");
-        }
-    }
-
-    /** {@return the number of records that {@link #takeChanges} would return} */
-    int changeCount() {
-        return dirty.size() + dirtyKeys.size();
-    }
-
-    /** {@return all snapshot records, sorted by id. Each is created when the iterator reaches it} */
-    Iterable<Map.Entry<String, String>> records() {
-        return () -> {
-            Stream<String> ofKeys = keys.keySet().stream().sorted().map(name -> KEY_RECORD + name);
-            Stream<String> others = Stream.concat(
-                    Stream.of(REVISION_RECORD).filter(id -> revision > 0),
-                    Stream.concat(scripts.recordIds(), watches.recordIds()));
-            return Stream.concat(ofKeys, others)
-                    .map(id -> Map.entry(id, record(id).orElseThrow()))
-                    .iterator();
-        };
-    }
-
-    /**
-     * {@return a hash of all keys and scripts, which is the same on every node; 0 if there was never a key or script}
-     */
-    public long digest() {
-        if (revision == 0) {
-            return 0;
-        }
-        Digest digest = new Digest().add(revision);
-        new TreeMap<>(keys).forEach((name, key) -> digest.add(name).add(KeyRecord.write(key)));
-        scripts.addTo(digest);
-        watches.addTo(digest);
-        return digest.value();
-    }
-
-    private Optional<String> record(String id) {
-        if (id.equals(REVISION_RECORD)) {
-            return Optional.of(Long.toString(revision));
-        }
-        if (id.startsWith(KEY_RECORD)) {
-            return Optional.ofNullable(keys.get(id.substring(KEY_RECORD.length())))
-                    .map(KeyRecord::write);
-        }
-        return id.startsWith(LoadedScripts.RECORD) ? scripts.record(id) : watches.record(id);
-    }
-
-    private long nextRevision() {
-        dirty.add(REVISION_RECORD);
-        return ++revision;
+    /** {@return the replicated state, for snapshots} */
+    public KeyStore store() {
+        return store;
     }
 
     /** Makes the rest of the request a transaction, which charges the reply of each of its commands. */
@@ -353,92 +267,69 @@ public final class Keyspace {
     /** Runs a command that a client sent, on its own or in a transaction. */
     RedisReply run(List<String> command) {
         String name = CommandTable.lowerCase(command.getFirst());
-        RedisCommand found = CommandTable.COMMANDS.get(name);
+        RedisCommand found = CommandTable.find(name, featureLevel());
         if (found == null) {
             return CommandTable.unknownCommand(command);
         }
         if (!found.accepts(command.size())) {
             return new RedisReply.ErrorReply("ERR wrong number of arguments for '" + name + "' command");
         }
-        if (found.needsMemory() && !hasBudgets() && usedBytes > limits.maxBytes()) {
+        if (found.needsMemory() && isFullWithoutBudgets()) {
             return new RedisReply.ErrorReply(CommandTable.OUT_OF_MEMORY);
         }
         return run(found, command);
     }
 
-    private RedisReply run(RedisCommand found, List<String> command) {
-        budget.chargeWork(
-                found.kind() == RedisCommand.Kind.SCRIPT
-                        ? command.size()
-                        : RequestLimits.argumentWork(command, bytesPerAccessCheck));
+    RedisReply run(RedisCommand found, List<String> command) {
+        if (found.kind() == RedisCommand.Kind.SCRIPT) {
+            budget.chargeWork(command.size());
+        } else {
+            chargeArguments(command);
+        }
         long mostGrowth = found.needsMemory() ? RequestLimits.argumentBytes(command) : 0;
         budget.chargeMemory(mostGrowth);
-        long heapBefore = keyHeapBytes;
-        isChanging = found.kind() == RedisCommand.Kind.WRITE || found.kind() == RedisCommand.Kind.GROW;
+        long heapBefore = store.keyHeapBytes();
+        isChanging = found.changesKeys();
+        reportedReads.clear();
         try {
             return found.handler().run(this, command);
         } catch (CommandException e) {
             return e.reply();
         } finally {
             settleChanges();
-            budget.releaseMemory(mostGrowth - Math.clamp(keyHeapBytes - heapBefore, 0, mostGrowth));
+            budget.releaseMemory(mostGrowth - Math.clamp(store.keyHeapBytes() - heapBefore, 0, mostGrowth));
         }
     }
 
+    void chargeArguments(List<String> command) {
+        budget.chargeWork(RequestLimits.argumentWork(command, bytesPerAccessCheck));
+    }
+
     /** Runs a script; its changes are undone if Holdfast cannot run it as Redis would. */
-    RedisReply runScript(LuaScript script, List<String> keyArguments, List<String> otherArguments) {
+    RedisReply runScript(LuaScript script, List<String> keyArguments, List<String> otherArguments, boolean isReadOnly) {
         budget.chargeWork(4L * before.size());
         outer = before;
         int outerMessages = messages.size();
+        int outerDatabase = database;
         before = new TreeMap<>();
         inScript = true;
         try {
-            return script.run(keyArguments, otherArguments, new ScriptCalls(), limits.maxScriptSteps(), budget);
+            return script.run(
+                    dialect(),
+                    keyArguments,
+                    otherArguments,
+                    new ScriptCalls(this, isReadOnly),
+                    limits.maxScriptSteps(),
+                    budget);
         } catch (ScriptRefusedException e) {
             undo(outerMessages);
             return new RedisReply.ErrorReply(SCRIPT_REFUSED + e.getMessage());
         } finally {
             inScript = false;
+            database = outerDatabase;
             before.putAll(outer); // the state before the whole request counts
             outer.clear();
         }
-    }
-
-    private final class ScriptCalls implements CommandCaller {
-        @Override
-        public RedisReply call(List<String> command) {
-            return runFromScript(command);
-        }
-
-        @Override
-        public boolean returnsToken(String name) {
-            return hasStrictKeys()
-                    && (name.equalsIgnoreCase("holdfast.lock") || name.equalsIgnoreCase("holdfast.token"));
-        }
-    }
-
-    private RedisReply runFromScript(List<String> command) {
-        String name = CommandTable.lowerCase(command.getFirst());
-        RedisCommand found = CommandTable.COMMANDS.get(name);
-        if (found == null) {
-            if (CommandTable.isUnsupported(name)) {
-                throw new ScriptRefusedException("Holdfast does not support the command '" + name + "' in scripts");
-            }
-            return new RedisReply.ErrorReply(
-                    CommandTable.isConnectionCommand(name)
-                            ? CommandTable.NOT_IN_SCRIPTS
-                            : "ERR Unknown Redis command called from script");
-        }
-        if (!found.accepts(command.size())) {
-            return new RedisReply.ErrorReply("ERR Wrong number of args calling Redis command from script");
-        }
-        if (!found.allowedInScripts()) {
-            return new RedisReply.ErrorReply(CommandTable.NOT_IN_SCRIPTS);
-        }
-        if (found.needsMemory() && !hasBudgets() && usedBytes > limits.maxBytes()) {
-            throw new ScriptRefusedException("the keyspace has reached its limit of " + limits.maxBytes() + " bytes");
-        }
-        return run(found, command);
     }
 
     // ---- what commands use ----
@@ -447,8 +338,50 @@ public final class Keyspace {
         return nowMillis;
     }
 
+    long wallTimeMillis() {
+        return holds.wallTimeMillis();
+    }
+
     Budget budget() {
         return budget;
+    }
+
+    int database() {
+        return database;
+    }
+
+    /** Makes the following commands of the script or transaction use another database. */
+    void select(int number) {
+        database = number;
+    }
+
+    /** {@return a number that looks random, and is the same on every node} */
+    long nextRandom() {
+        return new Digest()
+                .add(nowMillis)
+                .add(store.revision())
+                .add(++randomDraws)
+                .value();
+    }
+
+    /** {@return the number of keys in the database, also of those that are due} */
+    int size() {
+        return hasLibraries() ? store.size(database) : store.size();
+    }
+
+    boolean canUse(String key, boolean isChange) {
+        return access.canUse(nameOf(key), isChange);
+    }
+
+    boolean canPublish(String channel) {
+        return !hasStrictKeys() || access.canUseChannel(channel, true);
+    }
+
+    /** Fails unless the client can change all keys, as it must for a command that concerns all clients. */
+    void checkAllPermissions(String command) {
+        if (hasStrictKeys() && !access.canUse("", true)) {
+            throw new CommandException(NO_PERMISSION + "run the '" + command + "' command");
+        }
     }
 
     /** Charges the elements that a command is going to put into its reply. */
@@ -460,8 +393,8 @@ public final class Keyspace {
     }
 
     /** Charges a new string that replaces the value of a key. The request also holds the value that it found first. */
-    void chargeReplacement(String name, long bytes) {
-        if (before.containsKey(name)) {
+    void chargeReplacement(String key, long bytes) {
+        if (before.containsKey(nameOf(key))) {
             budget.chargeScan(bytes);
         } else {
             budget.chargeMemory(bytes);
@@ -478,22 +411,22 @@ public final class Keyspace {
         }
     }
 
-    /** Returns the revision of a key for {@code WATCH}. A key that is missing gets a mark. */
-    long watch(String name) {
-        if (hasStrictKeys() && !exists(name)) {
+    /** Returns the revision of a key for {@code WATCH}. A key that is not stored gets a mark. */
+    long watch(String key) {
+        if (hasStrictKeys() && (hasLibraries() ? live(nameOf(key)) == null : !exists(key))) {
             budget.chargeWork(WORK_PER_CHANGE);
-            watches.mark(name, this::nextRevision);
+            store.watches.mark(nameOf(key), store::nextRevision);
         }
-        return revision(name);
+        return revision(nameOf(key));
     }
 
-    /** {@return a number that changes when the key changes; not positive if there is no such key} */
+    /** {@return a number that changes when the key with a stored name changes; not positive if there is no such key} */
     long revision(String name) {
         StoredKey key = live(name);
         if (key != null || !hasStrictKeys()) {
             return key == null ? 0 : key.revision;
         }
-        return holds.otherHold(name).isPresent() ? Long.MIN_VALUE : -watches.revision(name);
+        return !hasLibraries() && holds.otherHold(name).isPresent() ? Long.MIN_VALUE : -store.watches.revision(name);
     }
 
     /** Ids are secrets. Below feature level 5, scripts see them, because a script can store what it reads. */
@@ -505,52 +438,62 @@ public final class Keyspace {
         return holds.hiddenOwner(name);
     }
 
-    boolean exists(String name) {
-        return live(name) != null || holds.otherHold(name).isPresent();
+    boolean exists(String key) {
+        return !type(key).equals("none");
     }
 
     /** {@return the name of a key's type in Redis, or {@code none}} */
-    String type(String name) {
-        StoredKey key = live(name);
-        if (key != null) {
-            return key.value.type();
+    String type(String key) {
+        String name = nameOf(key);
+        StoredKey stored = find(name);
+        if (stored != null) {
+            return stored.value.type();
         }
         return holds.otherHold(name).isPresent() ? "string" : "none";
     }
 
     /** {@return the value of a key, or null if the key does not exist; a lock of another client looks like a string} */
-    <T extends StoredValue> @Nullable T read(String name, Class<T> type) {
-        StoredKey key = live(name);
-        if (key == null) {
+    <T extends StoredValue> @Nullable T read(String key, Class<T> type) {
+        String name = nameOf(key);
+        StoredKey stored = find(name);
+        if (stored == null) {
             Optional<KeyHolds.OtherHold> other = holds.otherHold(name);
             return other.isPresent() && type == Text.class
                     ? type.cast(new Text("holdfast:" + shownOwner(name, other.get())))
                     : null;
         }
-        if (!type.isInstance(key.value)) {
+        if (!type.isInstance(stored.value)) {
             throw new CommandException("WRONGTYPE Operation against a key holding the wrong kind of value");
         }
-        return type.cast(key.value);
+        return type.cast(stored.value);
     }
 
     /** {@return the value of a key that the command is going to change, or a new value} */
-    <T extends StoredValue> T write(String name, Class<T> type, Supplier<T> missing) {
-        StoredKey key = live(name);
-        if (key != null) {
-            read(name, type); // fails if the key has another type
+    <T extends StoredValue> T write(String key, Class<T> type, Supplier<T> missing) {
+        String name = nameOf(key);
+        StoredKey stored = live(name);
+        if (stored != null) {
+            read(key, type); // fails if the key has another type
             StoredKey old = remember(name);
-            boolean canBeUndone = inScript || inTransaction || !isSureToFit;
-            if (canBeUndone && old != null && isSameObject(old.value, key.value)) {
-                budget.chargeWork(2L * key.value.size());
-                budget.chargeMemory((long) ELEMENT_COPY_BYTES * key.value.size());
-                key.value = key.value.copy();
+            if (canBeUndone() && old != null && isSameObject(old.value, stored.value)) {
+                stored.value = copy(stored.value);
             }
-            changed.add(name);
-            return type.cast(key.value);
+            markChanged(name);
+            return type.cast(stored.value);
         }
         T created = missing.get();
-        set(name, created, KeyHolds.NO_DEADLINE);
+        set(key, created, KeyHolds.NO_DEADLINE);
         return created;
+    }
+
+    StoredValue copy(StoredValue value) {
+        budget.chargeWork(2L * value.size());
+        budget.chargeMemory((long) ELEMENT_COPY_BYTES * value.size());
+        return value.copy();
+    }
+
+    private boolean canBeUndone() {
+        return inScript || inTransaction || !isSureToFit;
     }
 
     @SuppressWarnings("ReferenceEquality") // an equal copy can be changed, the remembered value cannot
@@ -561,8 +504,9 @@ public final class Keyspace {
     /** Fails if one of several keys cannot be set or deleted, so that a command changes all of them or none. */
     void checkAll(List<String> words, int step, boolean isCreating) {
         for (int i = 1; hasStrictKeys() && i < words.size(); i += step) {
-            if (live(words.get(i)) == null && isCreating) {
-                checkCanCreate(words.get(i));
+            String name = nameOf(words.get(i));
+            if (live(name) == null && isCreating) {
+                checkCanCreate(name);
             }
         }
     }
@@ -578,136 +522,259 @@ public final class Keyspace {
         });
     }
 
-    /** Sets a key to a string. If the key has another value, this is a takeover: a new grant with a new token. */
-    void overwrite(String name, Text value, long deadlineMillis) {
-        StoredKey key = live(name);
-        if (key == null || !hasStrictKeys() || value.equals(key.value)) {
-            set(name, value, deadlineMillis);
+    /** Replaces the value of a key. If the key has another value, this is a takeover: a new grant with a new token. */
+    void overwrite(String key, StoredValue value, long deadlineMillis) {
+        String name = nameOf(key);
+        StoredKey old = live(name);
+        if (old == null || !hasStrictKeys() || value.equals(old.value)) {
+            set(key, value, deadlineMillis);
             return;
         }
         remove(name);
-        insert(new StoredKey(name, holds.nextToken(), value, deadlineMillis));
-        changed.add(name);
+        StoredKey created = new StoredKey(name, holds.nextToken(), value, deadlineMillis);
+        created.timeOfDayMillis = deadlineMillis == old.deadlineMillis ? old.timeOfDayMillis : 0;
+        store.insert(created);
+        markChanged(name);
     }
 
     /** Creates a key, or replaces its value and deadline and keeps its token. */
-    void set(String name, StoredValue value, long deadlineMillis) {
-        StoredKey key = live(name);
-        if (key == null) {
+    void set(String key, StoredValue value, long deadlineMillis) {
+        String name = nameOf(key);
+        StoredKey stored = live(name);
+        if (stored == null) {
             checkCanCreate(name);
-            watches.keyCreated(name);
-            remove(name); // a key that is due
+            store.watches.keyChanged(name);
+            if (store.get(name) != null) { // a key that is due
+                remove(name);
+                announce('x', "expired", key);
+            }
             remember(name);
-            insert(new StoredKey(name, holds.nextToken(), value, deadlineMillis));
+            store.insert(new StoredKey(name, holds.nextToken(), value, deadlineMillis));
+            markChanged(name);
+            events.notifications('n', "new", name).forEach(this::send);
         } else {
             remember(name);
-            key.value = value;
-            moveDeadline(key, deadlineMillis);
+            stored.value = value;
+            store.moveDeadline(stored, deadlineMillis);
+            markChanged(name);
         }
-        changed.add(name);
     }
 
-    boolean delete(String name) {
+    boolean delete(String key) {
+        return delete(key, 'g', "del");
+    }
+
+    /** Deletes a key, and announces that as an event of some class. */
+    boolean delete(String key, char eventClass, String event) {
+        String name = nameOf(key);
         if (live(name) == null) {
             return false;
         }
         remove(name);
+        if (store.settings.hasTracking()) {
+            send(new KeyspaceMessage.KeyChanged(name, options.client()));
+        }
+        announce(eventClass, event, key);
         return true;
     }
 
     /** {@return when a key expires; empty if it does not exist} */
-    OptionalLong deadlineMillis(String name) {
-        StoredKey key = live(name);
-        if (key != null) {
-            return OptionalLong.of(key.deadlineMillis);
+    OptionalLong deadlineMillis(String key) {
+        String name = nameOf(key);
+        StoredKey stored = find(name);
+        if (stored != null) {
+            return OptionalLong.of(stored.deadlineMillis);
         }
         Optional<KeyHolds.OtherHold> other = holds.otherHold(name);
         return other.isPresent() ? OptionalLong.of(nowMillis + other.get().remainingMillis()) : OptionalLong.empty();
     }
 
     /** Changes when a key expires; a key whose time is over is deleted. Does nothing to a lock of another client. */
-    boolean setDeadline(String name, long deadlineMillis) {
-        StoredKey key = live(name);
-        if (key == null) {
+    boolean setDeadline(String key, long deadlineMillis) {
+        String name = nameOf(key);
+        StoredKey stored = live(name);
+        if (stored == null) {
             return false;
         }
         if (deadlineMillis <= nowMillis) {
-            return delete(name);
+            return delete(key);
         }
         remember(name);
-        moveDeadline(key, deadlineMillis);
-        changed.add(name);
+        store.moveDeadline(stored, deadlineMillis);
+        markChanged(name);
+        announce('g', deadlineMillis == KeyHolds.NO_DEADLINE ? "persist" : "expire", key);
         return true;
     }
 
-    /** {@return the fencing token of a key; empty if it does not exist} */
-    OptionalLong token(String name) {
-        StoredKey key = live(name);
-        return key == null ? OptionalLong.empty() : OptionalLong.of(key.token);
+    /** {@return the deadline that a time of day is now} Later changes of the wall clock do not move it. */
+    long deadlineAt(long timeOfDayMillis) {
+        long rest = Math.max(0, timeOfDayMillis) - wallTimeMillis();
+        return nowMillis + Math.min(rest, KeyHolds.NO_DEADLINE - 1 - nowMillis);
     }
 
-    /** {@return live keys in the order of their creation, from a token on} */
+    /** Notes the time of day from which the command has just computed the deadline of a key. */
+    void noteTimeOfDay(String key, long timeOfDayMillis) {
+        StoredKey stored = live(nameOf(key));
+        if (stored != null) {
+            stored.timeOfDayMillis = timeOfDayMillis;
+        }
+    }
+
+    /** {@return the time of day that a client gave as the end of a key; 0 if it gave none} */
+    long timeOfDayMillis(String key) {
+        StoredKey stored = live(nameOf(key));
+        return stored == null ? 0 : stored.timeOfDayMillis;
+    }
+
+    /** {@return the fencing token of a key; empty if it does not exist} */
+    OptionalLong token(String key) {
+        StoredKey stored = find(nameOf(key));
+        return stored == null ? OptionalLong.empty() : OptionalLong.of(stored.token);
+    }
+
+    /** {@return the name of a stored key as the clients of its database know it} */
+    String keyOf(StoredKey stored) {
+        return database == 0 ? stored.name : Databases.keyOf(stored.name);
+    }
+
+    /** {@return the live keys of the database in the order of their creation, from a token on} */
     Iterable<StoredKey> keysFrom(long token) {
         // A stream of the collection itself would first count all keys from the token on.
-        Iterable<StoredKey> tail = byToken.tailMap(token, true).values();
+        Iterable<StoredKey> tail = store.keysFrom(token);
         return () -> StreamSupport.stream(
                         Spliterators.spliteratorUnknownSize(tail.iterator(), Spliterator.ORDERED), false)
                 .filter(key -> {
                     budget.chargeWork(1 + bytesPerAccessCheck / 64);
-                    return key.deadlineMillis >= nowMillis && access.canUse(key.name, false);
+                    return key.deadlineMillis >= nowMillis
+                            && access.canUse(key.name, false)
+                            && (!hasLibraries() || Databases.numberOf(key.name) == database);
                 })
                 .iterator();
     }
 
     void publish(String channel, String text) {
-        if (hasStrictKeys() && !access.canUseChannel(channel, true)) {
+        if (!canPublish(channel)) {
             throw new CommandException(NO_PERMISSION + "access one of the channels used as arguments");
         }
-        budget.chargeOutput(2L * ELEMENT_COPY_BYTES + channel.length() + text.length());
+        KeyspaceMessage message = new KeyspaceMessage.Published(channel, text);
+        budget.chargeOutput(message.bytes());
         if (!budget.isOutputDropped()) {
-            messages.add(new PublishedMessage(channel, text));
+            messages.add(message);
         }
+    }
+
+    /**
+     * Sends the keyspace notifications of a change, if they are switched on. A collection that has lost its last
+     * element is announced as deleted too.
+     */
+    void announce(char eventClass, String event, String key) {
+        if (store.settings.hasNotifications()) {
+            String name = nameOf(key);
+            events.notifications(eventClass, event, name).forEach(this::send);
+            StoredKey stored = store.get(name);
+            if (stored != null && stored.value.size() == 0) {
+                events.notifications('g', "del", name).forEach(this::send);
+            }
+        }
+    }
+
+    private void send(KeyspaceMessage message) {
+        if (canBeUndone()) { // otherwise the command has a few messages for each of its arguments
+            budget.chargeScan(message.bytes());
+            budget.chargeOutput(message.bytes());
+        }
+        messages.add(message);
     }
 
     LuaScript loadScript(String source) {
         long maxBytes = hasBudgets() ? LoadedScripts.MAX_SOURCE_BYTES : Long.MAX_VALUE;
-        return scripts.load(source, limits.maxScripts(), maxBytes, this::nextRevision, budget);
+        return store.scripts.load(source, dialect(), limits.maxScripts(), maxBytes, store::nextRevision, budget);
     }
 
-    /** Forgets the scripts of all clients, which needs the permission to change all keys. */
-    void forgetScripts() {
-        if (hasStrictKeys() && !access.canUse("", true)) {
-            throw new CommandException(NO_PERMISSION + "run the 'script|flush' command");
+    // ---- waiters ----
+
+    /** Puts a waiter into its queues, or renews its place there. */
+    void beginWait(ListWaiters.Waiter waiter) {
+        if (!store.waiters.contains(waiter.id()) && waiter.heapBytes() > holds.freeBytes()) {
+            throw new CommandException(
+                    STORE_FULL + "the store has no room for another waiting client; raise the limit store-mib");
         }
-        scripts.forgetAll();
+        store.waiters.put(waiter);
+    }
+
+    /** Removes a waiter from its queues, and calls the waiters after it. */
+    void endWait(String id) {
+        store.waiters.remove(id).forEach(this::callWaiter);
+    }
+
+    /** Tells the first waiter of a key that it can take an element. */
+    private void callWaiter(String name) {
+        StoredKey key = store.get(name);
+        if (key != null) {
+            store.waiters.call(key.value.type(), name, nowMillis).ifPresent(events::waiterCalled);
+        }
     }
 
     // ---- how keys are kept ----
+
+    /** {@return the name under which a key of the selected database is stored, which is the name of its lock} */
+    String nameOf(String key) {
+        return Databases.nameOf(key, database);
+    }
+
+    private @Nullable StoredKey stored(String key) {
+        return store.get(nameOf(key));
+    }
+
+    /** Finds a key as {@link #live} does, and reports the read to the clients that want to know. */
+    private @Nullable StoredKey find(String name) {
+        StoredKey key = live(name);
+        boolean isReported = !isChanging && (options.tracksReads() || store.settings.hasNotifications());
+        if (isReported && reportedReads.add(name)) {
+            if (options.tracksReads()) {
+                send(new KeyspaceMessage.KeyRead(name, options.client()));
+            }
+            if (key == null && holds.otherHold(name).isEmpty()) {
+                events.notifications('m', "keymiss", name).forEach(this::send);
+            }
+        }
+        return key;
+    }
+
+    private void markChanged(String name) {
+        boolean isRepeated = !changed.isEmpty() && changed.getLast().equals(name);
+        changed.add(name);
+        if (store.settings.hasTracking() && !isRepeated) {
+            send(new KeyspaceMessage.KeyChanged(name, options.client()));
+        }
+    }
 
     /** Finds a key for a command. Each command finds its keys here, so this checks the permission. */
     private @Nullable StoredKey live(String name) {
         if (!access.canUse(name, isChanging)) {
             throw new CommandException(NO_PERMISSION + "access one of the keys used as arguments");
         }
-        StoredKey key = keys.get(name);
+        StoredKey key = store.get(name);
         return key == null || key.deadlineMillis < nowMillis ? null : key;
     }
 
     private void removeDueKeys() {
-        for (int i = 0; i < EXPIRY_BATCH && !byDeadline.isEmpty(); i++) {
-            StoredKey first = byDeadline.first();
-            if (first.deadlineMillis >= nowMillis) {
+        for (int i = 0; i < EXPIRY_BATCH; i++) {
+            StoredKey first = store.firstToExpire();
+            if (first == null || first.deadlineMillis >= nowMillis) {
                 return;
             }
+            events.keyEnded(first);
+
             before.put(first.name, first);
-            drop(first.name);
+            store.drop(first.name);
         }
     }
 
     /** Notes how a key is before its first change, and returns that; null if it did not exist. */
     private @Nullable StoredKey remember(String name) {
         if (!before.containsKey(name)) {
-            StoredKey key = keys.get(name);
+            StoredKey key = store.get(name);
             if (key != null && inScript && !hasBudgets()) {
                 countWork(key.value.size());
             }
@@ -719,75 +786,50 @@ public final class Keyspace {
 
     /** Deletes a key whose hold the lock table has ended. Can happen in the middle of a command. */
     void holdEnded(String name) {
-        drop(name);
+        StoredKey key = store.get(name);
+        if (key != null) {
+            events.keyEnded(key);
+        }
+        store.drop(name);
         outer.remove(name);
         before.remove(name); // the lock table need not be told, and an undone script must not bring the key back
     }
 
-    private void insert(StoredKey key) {
-        dirtyKeys.putIfAbsent(key.name, false);
-        keys.put(key.name, key);
-        byToken.put(key.token, key);
-        if (key.deadlineMillis != KeyHolds.NO_DEADLINE) {
-            byDeadline.add(key);
+    /** {@return whether anything depends on {@link #otherHoldChanged}} */
+    boolean observesOtherHolds() {
+        return !store.watches.isEmpty() || events.isWanted();
+    }
+
+    /** Notes that a client of another protocol has taken or queued for a lock, or that a lock has become free. */
+    void otherHoldChanged(String name, boolean isFree) {
+        if (store.get(name) == null) {
+            store.watches.keyChanged(name);
+            events.otherHoldChanged(name, isFree);
         }
-        key.countedHeapBytes = 0;
-        countBytes(key);
     }
 
     private void remove(String name) {
-        if (keys.containsKey(name)) {
+        if (store.get(name) != null) {
             remember(name);
-            drop(name);
-        }
-    }
-
-    private void drop(String name) {
-        StoredKey key = keys.remove(name);
-        if (key != null) {
-            if (!dirtyKeys.remove(name, false)) {
-                dirtyKeys.put(name, true);
-            }
-            byToken.remove(key.token);
-            byDeadline.remove(key);
-            usedBytes -= key.countedBytes;
-            keyHeapBytes -= key.countedHeapBytes;
+            store.drop(name);
         }
     }
 
     private void restore(String name, @Nullable StoredKey old) {
-        drop(name);
+        store.drop(name);
         if (old != null) {
-            insert(old.copy());
+            store.insert(old.copy());
         }
-    }
-
-    private void moveDeadline(StoredKey key, long deadlineMillis) {
-        byDeadline.remove(key);
-        key.deadlineMillis = deadlineMillis;
-        if (deadlineMillis != KeyHolds.NO_DEADLINE) {
-            byDeadline.add(key);
-        }
-    }
-
-    private void countBytes(StoredKey key) {
-        usedBytes += key.bytes() - key.countedBytes;
-        key.countedBytes = key.bytes();
-        keyHeapBytes += key.heapBytes() - key.countedHeapBytes;
-        key.countedHeapBytes = key.heapBytes();
     }
 
     /** Ends a command: empty values are deleted, the others are counted and get a new revision. */
     private void settleChanges() {
         for (String name : changed) {
-            StoredKey key = keys.get(name);
+            StoredKey key = store.get(name);
             if (key != null && key.value.size() == 0) {
                 remove(name);
             } else if (key != null) {
-                key.value.compact();
-                countBytes(key);
-                key.revision = nextRevision();
-                dirtyKeys.putIfAbsent(key.name, true);
+                store.settle(key);
             }
         }
         changed.clear();
@@ -802,13 +844,17 @@ public final class Keyspace {
         Map<String, @Nullable StoredKey> reported = before;
         before = new TreeMap<>();
         reported.forEach((name, old) -> {
-            StoredKey now = keys.get(name);
+            StoredKey now = store.get(name);
             if (now == null && old != null) {
+                events.holdReleased(name);
                 holds.released(name, old.deadlineMillis < nowMillis);
             } else if (now != null && (old == null || now.token != old.token)) {
                 holds.acquired(name, owner(now.value), access.principal(), now.token, now.deadlineMillis);
             } else if (now != null && old != null && now.deadlineMillis != old.deadlineMillis) {
                 holds.renewed(name, now.deadlineMillis);
+            }
+            if (!store.waiters.isEmpty()) {
+                callWaiter(name);
             }
         });
     }
@@ -819,6 +865,7 @@ public final class Keyspace {
             case Text text -> text.value();
             case StoredValue.Hash hash -> hash.fields.keySet().iterator().next();
             case StoredValue.Sequence list -> list.items.getFirst();
+            case StoredValue.PlainSet set -> set.members.first();
             case StoredValue.SortedSet set -> set.members.first().name();
         };
     }

@@ -3,7 +3,7 @@ package io.holdfast.redis.keyspace;
 import static io.holdfast.redis.value.RedisNumbers.integerArgument;
 
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
-import io.holdfast.redis.keyspace.StoredValue.Sequence;
+import io.holdfast.redis.keyspace.store.StoredValue.Sequence;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
@@ -63,9 +63,35 @@ final class ListCommands {
                 Sequence list = keyspace.write(arguments.get(1), Sequence.class, Sequence::new);
                 list.removeRange(range.to, size);
                 list.removeRange(0, range.from);
+                keyspace.announce('l', "ltrim", arguments.get(1));
             }
             return RedisReply.OK;
         });
+    }
+
+    /** Adds the commands of feature level 6. */
+    static void addLaterTo(Map<String, RedisCommand> commands) {
+        CommandTable.add(
+                commands,
+                "lmove",
+                5,
+                Kind.GROW,
+                1,
+                2,
+                (keyspace, arguments) -> move(
+                        keyspace,
+                        arguments.get(1),
+                        arguments.get(2),
+                        isLeft(arguments.get(3)),
+                        isLeft(arguments.get(4))));
+        CommandTable.add(
+                commands,
+                "rpoplpush",
+                3,
+                Kind.GROW,
+                1,
+                2,
+                (keyspace, arguments) -> move(keyspace, arguments.get(1), arguments.get(2), false, true));
     }
 
     /** Indexes from one up to, but not including, another. */
@@ -90,6 +116,7 @@ final class ListCommands {
             keyspace.countWork(list.size());
         }
         list.addAll(first ? 0 : list.size(), first ? added.reversed() : added);
+        keyspace.announce('l', first ? "lpush" : "rpush", arguments.get(1));
         return new RedisReply.Int(list.items.size());
     }
 
@@ -106,7 +133,13 @@ final class ListCommands {
         if (count == 0) {
             return new RedisReply.Array(List.of());
         }
-        Sequence list = keyspace.write(arguments.get(1), Sequence.class, Sequence::new);
+        List<String> popped = take(keyspace, arguments.get(1), first, count);
+        return single ? new RedisReply.Bulk(popped.getFirst()) : RedisReply.strings(popped);
+    }
+
+    /** Removes items from one end of a list that exists, and returns them. */
+    static List<String> take(Keyspace keyspace, String key, boolean first, long count) {
+        Sequence list = keyspace.write(key, Sequence.class, Sequence::new);
         keyspace.countWork(first ? list.size() : 0);
         int size = list.size();
         int number = (int) Math.min(count, size);
@@ -114,7 +147,33 @@ final class ListCommands {
         List<String> range = list.items.subList(first ? 0 : size - number, first ? number : size);
         List<String> popped = new ArrayList<>(first ? range : range.reversed());
         list.removeRange(first ? 0 : size - number, first ? number : size);
-        return single ? new RedisReply.Bulk(popped.getFirst()) : RedisReply.strings(popped);
+        keyspace.announce('l', first ? "lpop" : "rpop", key);
+        return popped;
+    }
+
+    /** {@return whether an argument is LEFT and not RIGHT} */
+    static boolean isLeft(String argument) {
+        String side = CommandTable.lowerCase(argument);
+        CommandTable.checkSyntax(side.equals("left") || side.equals("right"));
+        return side.equals("left");
+    }
+
+    /** Moves an item from an end of one list to an end of another one, or of the same. */
+    static RedisReply move(Keyspace keyspace, String source, String target, boolean fromLeft, boolean toLeft) {
+        if (keyspace.read(source, Sequence.class) == null) {
+            return RedisReply.NULL;
+        }
+        // The target comes first, because it can refuse the item.
+        Sequence to = keyspace.write(target, Sequence.class, Sequence::new);
+        Sequence from = keyspace.write(source, Sequence.class, Sequence::new);
+        keyspace.budget().chargeWork((from.size() + (long) to.size()) / 16);
+        int index = fromLeft ? 0 : from.size() - 1;
+        String item = from.items.get(index);
+        from.removeRange(index, index + 1);
+        to.addAll(toLeft ? 0 : to.size(), List.of(item));
+        keyspace.announce('l', toLeft ? "lpush" : "rpush", target);
+        keyspace.announce('l', fromLeft ? "lpop" : "rpop", source);
+        return new RedisReply.Bulk(item);
     }
 
     static long positiveArgument(String argument) {
@@ -147,6 +206,7 @@ final class ListCommands {
         }
         Sequence list = keyspace.write(arguments.get(1), Sequence.class, Sequence::new);
         list.replace((int) index, arguments.get(3));
+        keyspace.announce('l', "lset", arguments.get(1));
         return RedisReply.OK;
     }
 
@@ -166,6 +226,8 @@ final class ListCommands {
         }
         Sequence list = keyspace.write(arguments.get(1), Sequence.class, Sequence::new);
         long most = count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count);
-        return new RedisReply.Int(list.removeEqual(item, most, count < 0));
+        long removed = list.removeEqual(item, most, count < 0);
+        keyspace.announce('l', "lrem", arguments.get(1));
+        return new RedisReply.Int(removed);
     }
 }

@@ -1,6 +1,7 @@
 package io.holdfast.redis.keyspace;
 
 import io.holdfast.redis.value.RedisReply;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -54,6 +55,20 @@ public record RedisCommand(String name, int arity, Kind kind, int firstKey, int 
     }
 
     boolean allowedInScripts() {
-        return kind != Kind.SCRIPT;
+        return kind != Kind.SCRIPT && !CommandTable.isForbiddenInScripts(name);
+    }
+
+    boolean changesKeys() {
+        return kind == Kind.WRITE || kind == Kind.GROW;
+    }
+
+    /** {@return the arguments that are keys, as far as their positions are fixed} */
+    List<String> keysOf(List<String> command) {
+        int last = lastKey < 0 ? command.size() + lastKey : lastKey;
+        List<String> keys = new ArrayList<>();
+        for (int i = firstKey; i > 0 && i <= last; i += name.startsWith("mset") ? 2 : 1) {
+            keys.add(command.get(i));
+        }
+        return keys;
     }
 }

@@ -8,17 +8,16 @@ import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
+import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
-import io.holdfast.redis.keyspace.Keyspace.PublishedMessage;
+import io.holdfast.door.OwnerPseudonyms;
+import io.holdfast.redis.keyspace.store.KeyRecord;
 import io.holdfast.redis.value.RedisReply;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +45,7 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
             return new Loader() {
                 @Override
                 public void add(String id, String content) {
-                    keyspace.load(id, content);
+                    keyspace.store.load(id, content);
                 }
 
                 @Override
@@ -119,17 +118,6 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         return ReplyEncoding.decode(reply.latin1());
     }
 
-    /**
-     * Decodes a message of {@link #execute}.
-     *
-     * @param message the encoded message
-     * @return the message for subscribers
-     */
-    public static PublishedMessage decodeMessage(Bytes message) {
-        List<String> parts = KeyRecord.split(message.latin1());
-        return new PublishedMessage(parts.get(0), parts.get(1));
-    }
-
     @Override
     public Outcome.KeyspaceReply execute(long leaseTimeNanos, Bytes command, Budget budget) {
         Keyspace.Result result;
@@ -143,12 +131,26 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
                     List.of());
         }
         Bytes reply = encodeReply(result.reply());
-        return new Outcome.KeyspaceReply(
-                reply,
-                result.messages().stream()
-                        .map(it -> Bytes.replacingInvalid(KeyRecord.join(List.of(it.channel(), it.text()))))
-                        .toList(),
-                isOverLimit(reply.latin1()));
+        return new Outcome.KeyspaceReply(reply, encodeMessages(result.messages()), isOverLimit(reply.latin1()));
+    }
+
+    private static List<Bytes> encodeMessages(List<KeyspaceMessage> messages) {
+        return messages.isEmpty()
+                ? List.of()
+                : messages.stream().map(KeyspaceMessage::encode).toList();
+    }
+
+    @Override
+    public List<Bytes> takeMessages() {
+        return encodeMessages(keyspace.takeMessages());
+    }
+
+    @Override
+    public void onLockChange(long leaseTimeNanos, LockChange change) {
+        boolean isFree = change instanceof LockChange.Freed;
+        if ((isFree || change instanceof LockChange.UsedByOther) && keyspace.observesOtherHolds()) {
+            keyspace.otherHoldChanged(key(change.name()), isFree);
+        }
     }
 
     @Override
@@ -184,6 +186,17 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
                 .canUseChannel(channel, false);
     }
 
+    /**
+     * Tells whether a client can read a key.
+     *
+     * @param name the name under which the key is stored, with one byte in each character
+     * @param readable the beginnings of the names of locks that the client can read
+     * @return whether the key is one of these locks
+     */
+    public static boolean canRead(String name, List<String> readable) {
+        return readable.stream().anyMatch(prefix -> name.startsWith(bytes(prefix)));
+    }
+
     @Override
     public void holdEnded(LockName name) {
         keyspace.holdEnded(key(name));
@@ -191,27 +204,27 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
 
     @Override
     public long bytes() {
-        return keyspace.heapBytes();
+        return keyspace.store.heapBytes();
     }
 
     @Override
     public int changeCount() {
-        return keyspace.changeCount();
+        return keyspace.store.changeCount();
     }
 
     @Override
     public SortedMap<String, Optional<String>> takeChanges() {
-        return keyspace.takeChanges();
+        return keyspace.store.takeChanges();
     }
 
     @Override
     public Iterable<Map.Entry<String, String>> records() {
-        return keyspace.records();
+        return keyspace.store.records();
     }
 
     @Override
     public long digest() {
-        return keyspace.digest();
+        return keyspace.store.digest();
     }
 
     /**
@@ -276,26 +289,11 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
             return lockName(name).flatMap(it -> locks.limitReached(it, principal));
         }
 
-        /** Returns the same pseudonym as the other APIs of a node: the beginning of the SHA-256 of the id. */
         @Override
         public String hiddenOwner(String name) {
             KeyspaceLocks.OtherOwner other =
                     lockName(name).flatMap(locks::otherOwner).orElseThrow();
-            return other.owner()
-                    .map(owner -> switch (owner) {
-                        case LeaseOwner.OfSession it -> sha256(HexFormat.of().parseHex(it.toString()), 16);
-                        case LeaseOwner.OneShot it -> "hidden-" + sha256(it.id().getBytes(UTF_8), 6);
-                    })
-                    .orElse(other.name());
-        }
-
-        private static String sha256(byte[] id, int shownBytes) {
-            try {
-                return HexFormat.of()
-                        .formatHex(MessageDigest.getInstance("SHA-256").digest(id), 0, shownBytes);
-            } catch (NoSuchAlgorithmException e) {
-                throw new IllegalStateException("every Java runtime has SHA-256", e);
-            }
+            return other.owner().map(OwnerPseudonyms::of).orElse(other.name());
         }
 
         @Override
@@ -311,6 +309,11 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         @Override
         public int featureLevel() {
             return locks.featureLevel();
+        }
+
+        @Override
+        public long wallTimeMillis() {
+            return locks.wallTimeMillis();
         }
 
         @Override

@@ -16,10 +16,12 @@ final class ReplyEncoding {
             case RedisReply.Status it -> '+' + it.text();
             case RedisReply.ErrorReply it -> '-' + it.text();
             case RedisReply.Int it -> ":" + it.value();
+            case RedisReply.Bool it -> it.value() ? "t" : "f";
             case RedisReply.Decimal it -> "," + it.value();
             case RedisReply.Bulk it -> '$' + it.value();
             case RedisReply.Null it -> it.isArray() ? "0" : "_";
             case RedisReply.Array it -> '*' + join(it.items());
+            case RedisReply.Members it -> '~' + join(it.items());
             case RedisReply.Mapping it -> '%' + join(it.items());
             case RedisReply.Pairs it -> '=' + join(it.items());
         };
@@ -40,6 +42,9 @@ final class ReplyEncoding {
             case '$' -> new RedisReply.Bulk(encoded.substring(start, to));
             case '0' -> RedisReply.NULL_ARRAY;
             case '_' -> RedisReply.NULL;
+            case 't' -> new RedisReply.Bool(true);
+            case 'f' -> new RedisReply.Bool(false);
+            case '~' -> new RedisReply.Members(split(encoded, start, to));
             case '*' -> new RedisReply.Array(split(encoded, start, to));
             case '%' -> new RedisReply.Mapping(split(encoded, start, to));
             case '=' -> new RedisReply.Pairs(split(encoded, start, to));
@@ -75,6 +80,7 @@ final class ReplyEncoding {
     private static long copiedBytes(RedisReply reply, int depth) {
         List<? extends RedisReply> items = switch (reply) {
             case RedisReply.Array it -> it.items();
+            case RedisReply.Members it -> it.items();
             case RedisReply.Mapping it -> it.items();
             case RedisReply.Pairs it -> it.items();
             default -> List.of();

@@ -1,9 +1,12 @@
 package io.holdfast.redis.keyspace;
 
 import io.holdfast.core.keyspace.Budget;
+import io.holdfast.redis.keyspace.store.KeyStore;
+import io.holdfast.redis.keyspace.store.StoredKey;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Estimates what a request costs, and checks that it leaves its values and the store within their limits. */
@@ -19,6 +22,8 @@ final class RequestLimits {
     /** An upper estimate of the heap that one argument of a command becomes, without its characters. */
     private static final int ARGUMENT_BYTES = 256;
 
+    private static final List<String> ON_ONE_MEMBER = List.of("sadd", "srem");
+
     private RequestLimits() {}
 
     /**
@@ -26,10 +31,16 @@ final class RequestLimits {
      * never larger than that value, and the remaining work is enough to visit all its elements.
      */
     static boolean isSureToFit(
-            List<String> command, Map<String, StoredKey> keys, long freeBytes, long bytesPerAccessCheck) {
+            List<String> command,
+            Function<String, @Nullable StoredKey> keys,
+            long freeBytes,
+            long bytesPerAccessCheck) {
         RedisCommand found = CommandTable.COMMANDS.get(CommandTable.lowerCase(command.getFirst()));
-        StoredKey key = command.size() > 1 ? keys.get(command.get(1)) : null;
-        if (found == null || key == null) {
+        StoredKey key = command.size() > 1 ? keys.apply(command.get(1)) : null;
+        // The later commands can change several keys, or have a reply that is larger than the value.
+        if (found == null
+                || key == null
+                || (CommandTable.isLater(found.name()) && !ON_ONE_MEMBER.contains(found.name()))) {
             return false;
         }
         long growth = found.needsMemory() ? argumentBytes(command) : 0;
@@ -39,8 +50,7 @@ final class RequestLimits {
     }
 
     /** {@return the error if the request has made a value or the store larger than it may be} */
-    static Optional<String> exceededLimit(
-            Map<String, @Nullable StoredKey> before, Map<String, StoredKey> keys, long freeBytes) {
+    static Optional<String> exceededLimit(Map<String, @Nullable StoredKey> before, KeyStore keys, long freeBytes) {
         long growth = 0;
         for (Map.Entry<String, @Nullable StoredKey> change : before.entrySet()) {
             StoredKey old = change.getValue();

@@ -3,32 +3,28 @@ package io.holdfast.redis.keyspace;
 import static io.holdfast.redis.value.RedisNumbers.integerArgument;
 
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
-import io.holdfast.redis.keyspace.StoredValue.Text;
+import io.holdfast.redis.keyspace.store.KeyspaceSettings;
+import io.holdfast.redis.keyspace.store.StoredValue.Text;
 import io.holdfast.redis.script.LuaScript;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Scripts, transactions and commands that only Holdfast has. */
 final class ScriptCommands {
+    private static final List<String> SCRIPT_FLAGS =
+            List.of("no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys");
+
     private ScriptCommands() {}
 
     static void addTo(Map<String, RedisCommand> commands) {
-        CommandTable.add(commands, "eval", -3, Kind.SCRIPT, 0, 0, (keyspace, arguments) -> {
-            int keys = keyCount(arguments);
-            return run(keyspace, keyspace.loadScript(arguments.get(1)), arguments, keys);
-        });
-        CommandTable.add(commands, "evalsha", -3, Kind.SCRIPT, 0, 0, (keyspace, arguments) -> {
-            int keys = keyCount(arguments);
-            LuaScript script = keyspace.scripts.find(CommandTable.lowerCase(arguments.get(1)), keyspace.budget());
-            if (script == null) {
-                throw new CommandException("NOSCRIPT No matching script. Please use EVAL.");
-            }
-            return run(keyspace, script, arguments, keys);
-        });
+        CommandTable.add(commands, "eval", -3, Kind.SCRIPT, 0, 0, ScriptCommands::evaluate);
+        CommandTable.add(commands, "evalsha", -3, Kind.SCRIPT, 0, 0, ScriptCommands::evaluate);
+
         CommandTable.add(commands, "script", -2, Kind.SCRIPT, 0, 0, ScriptCommands::manage);
         CommandTable.add(commands, "holdfast.token", 2, Kind.READ, (keyspace, arguments) -> {
             OptionalLong token = keyspace.token(arguments.get(1));
@@ -48,6 +44,32 @@ final class ScriptCommands {
         CommandTable.add(commands, "holdfast.exec", -2, Kind.SCRIPT, 0, 0, ScriptCommands::transaction);
     }
 
+    /** Adds the commands of feature level 6. */
+    static void addLaterTo(Map<String, RedisCommand> commands) {
+        CommandTable.add(commands, "eval_ro", -3, Kind.SCRIPT, 0, 0, ScriptCommands::evaluate);
+        CommandTable.add(commands, "evalsha_ro", -3, Kind.SCRIPT, 0, 0, ScriptCommands::evaluate);
+        CommandTable.add(
+                commands, "holdfast.notifications", -1, Kind.SCRIPT, 0, 0, ScriptCommands::configureNotifications);
+        CommandTable.add(commands, "holdfast.tracking", 1, Kind.SCRIPT, 0, 0, (keyspace, arguments) -> {
+            keyspace.store.settings.startTracking();
+            return RedisReply.OK;
+        });
+    }
+
+    /** Returns the setting {@code notify-keyspace-events}, or changes it for all clients. */
+    private static RedisReply configureNotifications(Keyspace keyspace, List<String> arguments) {
+        KeyspaceSettings settings = keyspace.store.settings;
+        if (arguments.size() == 1) {
+            return new RedisReply.Bulk(settings.notificationFlags());
+        }
+        String flags = KeyspaceSettings.normalize(arguments.get(1));
+        if (!flags.equals(settings.notificationFlags())) {
+            keyspace.checkAllPermissions("config|set");
+            settings.setNotificationFlags(flags);
+        }
+        return RedisReply.OK;
+    }
+
     private static int keyCount(List<String> arguments) {
         long keys = integerArgument(arguments.get(2));
         if (keys > arguments.size() - 3) {
@@ -59,21 +81,72 @@ final class ScriptCommands {
         return (int) keys;
     }
 
-    private static RedisReply run(Keyspace keyspace, LuaScript script, List<String> arguments, int keys) {
+    private static RedisReply evaluate(Keyspace keyspace, List<String> arguments) {
+        String command = CommandTable.lowerCase(arguments.getFirst());
+        int keys = keyCount(arguments);
+        LuaScript script = command.startsWith("evalsha")
+                ? keyspace.store.scripts.find(
+                        CommandTable.lowerCase(arguments.get(1)), keyspace.dialect(), keyspace.budget())
+                : load(keyspace, arguments.get(1));
+        if (script == null) {
+            throw new CommandException("NOSCRIPT No matching script. Please use EVAL.");
+        }
+        boolean isReadOnly = command.endsWith("_ro");
+        Optional<List<String>> flags = flags(keyspace, script.source());
+        if (flags.isPresent() && flags.get().contains("no-writes")) {
+            isReadOnly = true;
+        } else if (flags.isPresent() && isReadOnly) {
+            throw new CommandException("ERR Can not execute a script with write flag using *_ro command.");
+        }
         return keyspace.runScript(
-                script, arguments.subList(3, 3 + keys), arguments.subList(3 + keys, arguments.size()));
+                script, arguments.subList(3, 3 + keys), arguments.subList(3 + keys, arguments.size()), isReadOnly);
+    }
+
+    private static LuaScript load(Keyspace keyspace, String source) {
+        flags(keyspace, source); // fails if they are invalid
+        return keyspace.loadScript(source);
+    }
+
+    /** {@return the flags in a first line such as {@code #!lua flags=no-writes}; empty if there is no such line} */
+    private static Optional<List<String>> flags(Keyspace keyspace, String source) {
+        if (!keyspace.hasLibraries() || !source.startsWith("#!")) {
+            return Optional.empty();
+        }
+        int end = source.indexOf('\n');
+        if (end < 0) {
+            throw new CommandException("ERR Invalid script shebang");
+        }
+        keyspace.chargeElements(end);
+        String[] words = source.substring(0, end).strip().split("\\s+", -1);
+        if (!words[0].equals("#!lua")) {
+            throw new CommandException("ERR Unexpected engine in script shebang: " + words[0]);
+        }
+        List<String> flags = new ArrayList<>();
+        for (int i = 1; i < words.length; i++) {
+            if (!words[i].startsWith("flags=")) {
+                throw new CommandException("ERR Unknown lua shebang option: " + words[i]);
+            }
+            String names = words[i].substring("flags=".length());
+            flags.addAll(names.isEmpty() ? List.of() : List.of(names.split(",", -1)));
+        }
+        for (String flag : flags) {
+            if (!SCRIPT_FLAGS.contains(flag)) {
+                throw new CommandException("ERR Unexpected flag in script shebang: " + flag);
+            }
+        }
+        return Optional.of(flags);
     }
 
     private static RedisReply manage(Keyspace keyspace, List<String> arguments) {
         String subcommand = CommandTable.lowerCase(arguments.get(1));
         int words = arguments.size();
         if (subcommand.equals("load") && words == 3) {
-            return new RedisReply.Bulk(keyspace.loadScript(arguments.get(2)).sha1());
+            return new RedisReply.Bulk(load(keyspace, arguments.get(2)).sha1());
         }
         if (subcommand.equals("exists") && words > 2) {
             List<RedisReply> known = new ArrayList<>();
             for (String sha1 : arguments.subList(2, words)) {
-                known.add(RedisReply.of(keyspace.scripts.contains(CommandTable.lowerCase(sha1))));
+                known.add(RedisReply.of(keyspace.store.scripts.contains(CommandTable.lowerCase(sha1))));
             }
             return new RedisReply.Array(known);
         }
@@ -82,7 +155,8 @@ final class ScriptCommands {
             if (!mode.equals("sync") && !mode.equals("async")) {
                 throw new CommandException("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
             }
-            keyspace.forgetScripts();
+            keyspace.checkAllPermissions("script|flush");
+            keyspace.store.scripts.forgetAll();
             return RedisReply.OK;
         }
         if (subcommand.equals("kill") && words == 2) {
@@ -108,14 +182,16 @@ final class ScriptCommands {
             return RedisReply.NULL;
         }
         keyspace.set(name, owner, deadline);
+        keyspace.announce('$', "set", name);
+        keyspace.announce('g', "expire", name);
         return new RedisReply.Int(keyspace.token(name).orElseThrow());
     }
 
     /**
      * Runs the commands of a transaction, unless a watched key has changed.
      *
-     * <p>The arguments are the number of watched keys, each key with its revision, and then each command with its
-     * number of words before it.
+     * <p>The arguments are the number of watched keys, the stored name of each with its revision, and then each command
+     * with its number of words before it.
      */
     private static RedisReply transaction(Keyspace keyspace, List<String> arguments) {
         int at = 2;

@@ -5,8 +5,8 @@ import static io.holdfast.redis.value.RedisNumbers.integerArgument;
 
 import io.holdfast.redis.keyspace.ListCommands.IndexRange;
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
-import io.holdfast.redis.keyspace.StoredValue.SortedSet;
-import io.holdfast.redis.keyspace.StoredValue.SortedSet.Member;
+import io.holdfast.redis.keyspace.store.StoredValue.SortedSet;
+import io.holdfast.redis.keyspace.store.StoredValue.SortedSet.Member;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
@@ -41,7 +41,7 @@ final class SortedSetCommands {
                     found.add(new Member(score, name));
                 }
             }
-            return remove(keyspace, arguments.get(1), found);
+            return remove(keyspace, arguments, found);
         });
         CommandTable.add(
                 commands,
@@ -96,13 +96,12 @@ final class SortedSetCommands {
                 (keyspace, arguments) -> range(keyspace, arguments, true, true, false));
         CommandTable.add(commands, "zremrangebyscore", 4, Kind.WRITE, (keyspace, arguments) -> {
             ScoreRange range = ScoreRange.of(arguments.get(2), arguments.get(3));
-            return remove(keyspace, arguments.get(1), range.select(keyspace, members(keyspace, arguments)));
+            return remove(keyspace, arguments, range.select(keyspace, members(keyspace, arguments)));
         });
         CommandTable.add(commands, "zremrangebyrank", 4, Kind.WRITE, (keyspace, arguments) -> {
             long first = integerArgument(arguments.get(2));
             long last = integerArgument(arguments.get(3));
-            return remove(
-                    keyspace, arguments.get(1), byRank(keyspace, members(keyspace, arguments), first, last, false));
+            return remove(keyspace, arguments, byRank(keyspace, members(keyspace, arguments), first, last, false));
         });
         CommandTable.add(commands, "zpopmin", -2, Kind.WRITE, (keyspace, arguments) -> pop(keyspace, arguments, false));
         CommandTable.add(commands, "zpopmax", -2, Kind.WRITE, (keyspace, arguments) -> pop(keyspace, arguments, true));
@@ -122,11 +121,14 @@ final class SortedSetCommands {
         return set == null ? new TreeSet<>() : set.members;
     }
 
-    private static RedisReply remove(Keyspace keyspace, String key, Collection<Member> removed) {
+    /** Removes members for a command, whose name is also the name of the event. */
+    private static RedisReply remove(Keyspace keyspace, List<String> command, Collection<Member> removed) {
+        String key = command.get(1);
         if (!removed.isEmpty()) {
             keyspace.budget().chargeWork(WORK_PER_REMOVAL * removed.size());
             SortedSet set = keyspace.write(key, SortedSet.class, SortedSet::new);
             removed.forEach(member -> set.remove(member.name()));
+            keyspace.announce('z', CommandTable.lowerCase(command.getFirst()), key);
         }
         return new RedisReply.Int(removed.size());
     }
@@ -207,6 +209,9 @@ final class SortedSetCommands {
                 added += old == null ? 1 : 0;
                 updated += old == null ? 0 : 1;
             }
+        }
+        if (added + updated > 0) {
+            keyspace.announce('z', changes.increment ? "zincr" : "zadd", key);
         }
         return changes.increment ? decimal(result) : new RedisReply.Int(changes.countChanged ? added + updated : added);
     }
@@ -323,7 +328,7 @@ final class SortedSetCommands {
         return items;
     }
 
-    private static RedisReply pop(Keyspace keyspace, List<String> arguments, boolean highest) {
+    static RedisReply pop(Keyspace keyspace, List<String> arguments, boolean highest) {
         if (arguments.size() > 3) {
             throw new CommandException("ERR syntax error");
         }
@@ -332,7 +337,7 @@ final class SortedSetCommands {
         NavigableSet<Member> members = members(keyspace, arguments);
         List<Member> popped = count == 0 ? List.of() : byRank(keyspace, members, 0, count - 1, highest);
         keyspace.chargeElements(2L * popped.size());
-        remove(keyspace, arguments.get(1), popped);
+        remove(keyspace, arguments, popped);
         List<RedisReply> items = withScores(popped);
         return single ? new RedisReply.Array(items) : new RedisReply.Pairs(items);
     }

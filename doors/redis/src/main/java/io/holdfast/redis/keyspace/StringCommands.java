@@ -1,9 +1,10 @@
 package io.holdfast.redis.keyspace;
 
+import static io.holdfast.redis.keyspace.CommandTable.checkSyntax;
 import static io.holdfast.redis.value.RedisNumbers.integerArgument;
 
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
-import io.holdfast.redis.keyspace.StoredValue.Text;
+import io.holdfast.redis.keyspace.store.StoredValue.Text;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ final class StringCommands {
             boolean free = !keyspace.exists(arguments.get(1));
             if (free) {
                 keyspace.set(arguments.get(1), new Text(arguments.get(2)), KeyHolds.NO_DEADLINE);
+                keyspace.announce('$', "set", arguments.get(1));
             }
             return RedisReply.of(free);
         });
@@ -38,6 +40,7 @@ final class StringCommands {
         CommandTable.add(commands, "getset", 3, Kind.GROW, (keyspace, arguments) -> {
             RedisReply old = get(keyspace, arguments.get(1));
             keyspace.overwrite(arguments.get(1), new Text(arguments.get(2)), KeyHolds.NO_DEADLINE);
+            keyspace.announce('$', "set", arguments.get(1));
             return old;
         });
         CommandTable.add(commands, "getdel", 2, Kind.WRITE, (keyspace, arguments) -> {
@@ -51,6 +54,7 @@ final class StringCommands {
                     arguments.get(1), old == null ? 0 : old.value().length());
             Text text = new Text((old == null ? "" : old.value()) + arguments.get(2));
             keyspace.set(arguments.get(1), text, currentDeadline(keyspace, arguments.get(1)));
+            keyspace.announce('$', "append", arguments.get(1));
             return new RedisReply.Int(text.value().length());
         });
         CommandTable.add(commands, "mset", -3, Kind.GROW, 1, -1, (keyspace, arguments) -> {
@@ -76,6 +80,13 @@ final class StringCommands {
             }
             return increment(keyspace, arguments.get(1), -decrement);
         });
+    }
+
+    /** Adds the commands of feature level 6. */
+    static void addLaterTo(Map<String, RedisCommand> commands) {
+        CommandTable.add(commands, "getrange", 4, Kind.READ, StringCommands::getRange);
+        CommandTable.add(commands, "substr", 4, Kind.READ, StringCommands::getRange);
+        CommandTable.add(commands, "getex", -2, Kind.WRITE, StringCommands::getAndExpire);
     }
 
     private static RedisReply get(Keyspace keyspace, String name) {
@@ -117,12 +128,16 @@ final class StringCommands {
             }
         }
         long deadline = KeyHolds.NO_DEADLINE;
+        long timeOfDay = 0;
         if (time != null) {
-            if (expiry.endsWith("at")) {
+            if (expiry.endsWith("at") && !keyspace.hasLibraries()) {
                 throw new CommandException("ERR Holdfast does not support the option " + expiry.toUpperCase(Locale.ROOT)
                         + " because leases do not use the time of day; use PX");
             }
-            deadline = deadline(keyspace, time, expiry.equals("ex") ? 1000 : 1, "set");
+            timeOfDay = timeOfDay(expiry, time, "set");
+            deadline = timeOfDay > 0
+                    ? keyspace.deadlineAt(timeOfDay)
+                    : deadline(keyspace, time, unitMillis(expiry), "set");
         }
         String name = arguments.get(1);
         RedisReply old = get ? get(keyspace, name) : RedisReply.NULL;
@@ -133,14 +148,75 @@ final class StringCommands {
         if (expiry.equals("keepttl")) {
             deadline = currentDeadline(keyspace, name);
         }
-        keyspace.overwrite(name, new Text(arguments.get(2)), deadline);
+        keyspace.overwrite(name, new Text(arguments.get(2)), Math.max(deadline, keyspace.nowMillis()));
+        keyspace.announce('$', "set", name);
+        if (time != null) {
+            keyspace.noteTimeOfDay(name, timeOfDay);
+            keyspace.announce('g', "expire", name);
+        }
+        if (deadline < keyspace.nowMillis()) { // a time of day that is over
+            keyspace.delete(name, 'x', "expired");
+        }
         return get ? old : RedisReply.OK;
     }
 
-    private static void checkSyntax(boolean valid) {
-        if (!valid) {
-            throw new CommandException("ERR syntax error");
+    private static long unitMillis(String option) {
+        return option.startsWith("ex") ? 1000 : 1;
+    }
+
+    /** {@return the time after the option EXAT or PXAT, in ms since 1970; 0 after another option} */
+    private static long timeOfDay(String option, String time, String command) {
+        if (!option.endsWith("at")) {
+            return 0;
         }
+        long units = integerArgument(time);
+        if (units <= 0 || units > Long.MAX_VALUE / unitMillis(option)) {
+            throw KeyCommands.invalidTime(command);
+        }
+        return units * unitMillis(option);
+    }
+
+    private static RedisReply getAndExpire(Keyspace keyspace, List<String> arguments) {
+        String option = "";
+        String time = "";
+        for (int i = 2; i < arguments.size(); i++) {
+            String next = CommandTable.lowerCase(arguments.get(i));
+            checkSyntax(option.isEmpty() || option.equals(next));
+            option = next;
+            if (!option.equals("persist")) {
+                checkSyntax(List.of("ex", "px", "exat", "pxat").contains(option) && i + 1 < arguments.size());
+                time = arguments.get(++i);
+            }
+        }
+        String name = arguments.get(1);
+        RedisReply value = get(keyspace, name);
+        if (value instanceof RedisReply.Null || option.isEmpty()) {
+            return value;
+        }
+        if (option.equals("persist")) {
+            KeyCommands.persist(keyspace, arguments);
+            return value;
+        }
+        long timeOfDay = timeOfDay(option, time, "getex");
+        keyspace.setDeadline(
+                name,
+                timeOfDay > 0 ? keyspace.deadlineAt(timeOfDay) : deadline(keyspace, time, unitMillis(option), "getex"));
+        keyspace.noteTimeOfDay(name, timeOfDay);
+        return value;
+    }
+
+    private static RedisReply getRange(Keyspace keyspace, List<String> arguments) {
+        long first = integerArgument(arguments.get(2));
+        long last = integerArgument(arguments.get(3));
+        Text text = keyspace.read(arguments.get(1), Text.class);
+        int length = text == null ? 0 : text.value().length();
+        long from = Math.max(0, first < 0 ? first + length : first);
+        long to = Math.min(length - 1L, Math.max(0, last < 0 ? last + length : last)) + 1;
+        if (text == null || from >= to || (first < 0 && last < 0 && first > last)) {
+            return new RedisReply.Bulk("");
+        }
+        keyspace.budget().chargeScan(to - from);
+        return new RedisReply.Bulk(text.value().substring((int) from, (int) to));
     }
 
     private static long currentDeadline(Keyspace keyspace, String name) {
@@ -160,6 +236,8 @@ final class StringCommands {
         String command = CommandTable.lowerCase(arguments.getFirst());
         long deadline = deadline(keyspace, arguments.get(2), unitMillis, command);
         keyspace.overwrite(arguments.get(1), new Text(arguments.get(3)), deadline);
+        keyspace.announce('$', "set", arguments.get(1));
+        keyspace.announce('g', "expire", arguments.get(1));
         return RedisReply.OK;
     }
 
@@ -174,6 +252,7 @@ final class StringCommands {
         keyspace.checkAll(arguments, 2, true);
         for (int i = 1; i < arguments.size(); i += 2) {
             keyspace.overwrite(arguments.get(i), new Text(arguments.get(i + 1)), KeyHolds.NO_DEADLINE);
+            keyspace.announce('$', "set", arguments.get(i));
         }
     }
 
@@ -196,6 +275,7 @@ final class StringCommands {
             throw new CommandException("ERR increment or decrement would overflow");
         }
         keyspace.set(name, new Text(Long.toString(sum)), currentDeadline(keyspace, name));
+        keyspace.announce('$', "incrby", name);
         return new RedisReply.Int(sum);
     }
 }

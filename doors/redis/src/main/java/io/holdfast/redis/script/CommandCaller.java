@@ -24,4 +24,19 @@ public interface CommandCaller {
     default boolean returnsToken(String name) {
         return false;
     }
+
+    /**
+     * Checks the permissions for a command without running it.
+     *
+     * @param command name and arguments, at least the name
+     * @return 1 or 0; an error if there is no such command
+     */
+    default RedisReply checkPermissions(List<String> command) {
+        return RedisReply.of(true);
+    }
+
+    /** {@return the start of {@code math.random}, which is the same on every node} */
+    default long randomSeed() {
+        return 0;
+    }
 }

@@ -1,6 +1,7 @@
 package io.holdfast.redis.script;
 
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The arguments of one call of a library function, with Lua's checks of their types. */
@@ -8,9 +9,15 @@ final class LuaArguments {
     final LuaInterpreter interpreter;
     final List<@Nullable Object> values;
     private final String function;
+    /** The line of the call; 0 if a library function makes it. */
     private final int line;
 
-    LuaArguments(LuaInterpreter interpreter, String function, List<@Nullable Object> values, int line) {
+    /** Whether the first value stands before a colon, so that errors do not count it. */
+    private final boolean isMethod;
+
+    LuaArguments(
+            LuaInterpreter interpreter, String function, List<@Nullable Object> values, int line, boolean isMethod) {
+        this.isMethod = isMethod;
         this.interpreter = interpreter;
         this.function = function;
         this.values = values;
@@ -77,16 +84,44 @@ final class LuaArguments {
         throw wrongType(index, "table");
     }
 
+    /** A table that the function is going to change. */
+    LuaTable writableTable(int index) {
+        if (table(index).isReadOnly()) {
+            throw interpreter.error(0, "Attempt to modify a readonly table");
+        }
+        return table(index);
+    }
+
+    Object function(int index) {
+        Object value = value(index);
+        if (!LuaInterpreter.isFunction(value)) {
+            throw wrongType(index, "function");
+        }
+        return Objects.requireNonNull(value);
+    }
+
+    /** Calls a function that the script has passed, and returns its first result. */
+    @Nullable
+    Object callBack(Object callback, List<@Nullable Object> arguments) {
+        List<@Nullable Object> results = interpreter.callBack(callback, arguments);
+        interpreter.line = line > 0 ? line : interpreter.line;
+        return results.isEmpty() ? null : results.getFirst();
+    }
+
     /** An error at the line of the call. */
     LuaException error(String message) {
-        return new LuaException("ERR user_script:" + line + ": " + message);
+        return interpreter.error(line, message);
     }
 
     LuaException bad(int index, String problem) {
-        return error("bad argument #" + (index + 1) + " to '" + function + "' (" + problem + ")");
+        int number = isMethod ? index : index + 1;
+        return error(
+                number == 0
+                        ? "calling '" + function + "' on bad self (" + problem + ")"
+                        : "bad argument #" + number + " to '" + function + "' (" + problem + ")");
     }
 
-    private LuaException wrongType(int index, String expected) {
+    LuaException wrongType(int index, String expected) {
         String found = index < values.size() ? LuaInterpreter.typeOf(values.get(index)) : "no value";
         return bad(index, expected + " expected, got " + found);
     }

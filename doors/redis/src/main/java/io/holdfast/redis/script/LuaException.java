@@ -1,14 +1,29 @@
 package io.holdfast.redis.script;
 
-/** An error that ends a script: a message, or a table with the field {@code err}. */
+import org.jspecify.annotations.Nullable;
+
+/** An error of a script, which {@code pcall} can catch. */
 final class LuaException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** The text with its code, such as {@code ERR user_script:1: stop}. */
-    final String text;
+    /** Any value of Lua: usually a message, or a table with the field {@code err}. */
+    final transient @Nullable Object value;
 
-    LuaException(String text) {
-        super(text, null, false, false);
-        this.text = text;
+    LuaException(@Nullable Object value) {
+        super(null, null, false, false);
+        this.value = value;
+    }
+
+    /** Makes the error of a command, whose text begins with its code. */
+    static LuaException ofReply(String text) {
+        return new LuaException(LuaTable.of("err", text));
+    }
+
+    /** {@return the text for the client, such as {@code ERR user_script:1: stop}} */
+    String text(LuaInterpreter interpreter) {
+        String text = value instanceof LuaTable table
+                ? (table.get("err") instanceof String error ? error : "ERR unknown error")
+                : "ERR " + interpreter.describe(value);
+        return interpreter.dialect == LuaDialect.FULL ? LuaLibrary.trim(text, "") : text;
     }
 }

@@ -3,8 +3,17 @@ package io.holdfast.redis.script;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A function of the library; scripts cannot define their own. */
-record LuaFunction(String name, Body body) {
+/**
+ * A function of the library.
+ *
+ * @param name its name in the errors of the subset
+ * @param body what it does
+ * @param heldBytes the characters that it keeps between its calls
+ */
+record LuaFunction(String name, Body body, long heldBytes) {
+    LuaFunction(String name, Body body) {
+        this(name, body, 0);
+    }
     /** What the function does. */
     @FunctionalInterface
     interface Body {

@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The global functions and tables that scripts see. Functions with a clock, random numbers or patterns are refused by
- * name.
+ * The global functions and tables of {@link LuaDialect#SUBSET}. Log entries of that dialect are replayed, so their
+ * results and charges must not change. {@link LuaGlobals} adds and replaces functions for the full dialect.
  */
 final class LuaLibrary {
     static final LuaFunction NEXT = new LuaFunction("next", LuaLibrary::next);
@@ -45,7 +45,7 @@ final class LuaLibrary {
 
     private LuaLibrary() {}
 
-    private static List<@Nullable Object> list(@Nullable Object... values) {
+    static List<@Nullable Object> list(@Nullable Object... values) {
         return Arrays.asList(values);
     }
 
@@ -72,21 +72,21 @@ final class LuaLibrary {
         return globals;
     }
 
-    private static void add(Map<String, Object> globals, String name, Body body) {
+    static void add(Map<String, Object> globals, String name, Body body) {
         globals.put(name, new LuaFunction(name, body));
     }
 
-    private static void add(LuaTable library, String name, Body body) {
+    static void add(LuaTable library, String name, Body body) {
         library.set(name, new LuaFunction(name, body));
     }
 
-    private static void addUnsupported(LuaTable library, String prefix, String... names) {
+    static void addUnsupported(LuaTable library, String prefix, String... names) {
         for (String name : names) {
             library.set(name, LuaFunction.unsupported(prefix + name));
         }
     }
 
-    private static LuaTable redis() {
+    static LuaTable redis() {
         LuaTable redis = new LuaTable();
         add(redis, "call", a -> call(a, true));
         add(redis, "pcall", a -> call(a, false));
@@ -107,7 +107,7 @@ final class LuaLibrary {
         });
         add(redis, "sha1hex", a -> {
             if (a.count() != 1) {
-                throw new LuaException("ERR wrong number of arguments");
+                throw LuaException.ofReply("ERR wrong number of arguments");
             }
             return list(LuaScript.sha1(a.copiedString(0, 1)));
         });
@@ -157,15 +157,15 @@ final class LuaLibrary {
             reply = arguments.interpreter.caller.call(command);
         }
         if (raiseErrors && reply instanceof RedisReply.ErrorReply error) {
-            throw new LuaException(error.text());
+            throw LuaException.ofReply(error.text());
         }
         if (reply instanceof RedisReply.Int token && arguments.interpreter.caller.returnsToken(command.getFirst())) {
             return list(arguments.interpreter.token(token.value()));
         }
-        return list(LuaScript.toLua(reply, arguments.interpreter));
+        return list(ScriptReplies.toLua(reply, arguments.interpreter));
     }
 
-    private static LuaTable strings() {
+    static LuaTable strings() {
         LuaTable string = new LuaTable();
         add(string, "len", a -> list((double) a.string(0).length()));
         add(string, "lower", a -> list(changeCase(a.copiedString(0, 2), 'A', 'Z', 32)));
@@ -215,7 +215,7 @@ final class LuaLibrary {
     }
 
     /** Counts a negative position from the end. */
-    private static int position(int position, int length) {
+    static int position(int position, int length) {
         return position < 0 ? Math.max(length + position + 1, 0) : position;
     }
 
@@ -228,7 +228,7 @@ final class LuaLibrary {
         return changed.toString();
     }
 
-    private static LuaTable tables() {
+    static LuaTable tables() {
         LuaTable library = new LuaTable();
         add(library, "insert", a -> {
             LuaTable table = a.table(0);
@@ -279,7 +279,7 @@ final class LuaLibrary {
         return list(text.toString());
     }
 
-    private static LuaTable math() {
+    static LuaTable math() {
         LuaTable math = new LuaTable();
         add(math, "floor", a -> list(Math.floor(a.number(0))));
         add(math, "ceil", a -> list(Math.ceil(a.number(0))));
@@ -327,7 +327,7 @@ final class LuaLibrary {
         return best;
     }
 
-    private static String tostring(LuaArguments a, @Nullable Object value) {
+    static String tostring(LuaArguments a, @Nullable Object value) {
         return switch (value) {
             case null -> "nil";
             case Boolean condition -> condition.toString();
@@ -373,12 +373,12 @@ final class LuaLibrary {
     private static List<@Nullable Object> error(LuaArguments a) {
         Object value = a.value(0);
         if (value instanceof LuaTable table) {
-            throw new LuaException(table.get("err") instanceof String text ? text : "ERR unknown error");
+            throw new LuaException(table);
         }
         if (value instanceof String && a.integer(1, 1) == 1) {
             throw a.error(a.string(0));
         }
-        throw new LuaException("ERR " + tostring(a, value));
+        throw new LuaException(tostring(a, value));
     }
 
     private static List<@Nullable Object> next(LuaArguments a) {

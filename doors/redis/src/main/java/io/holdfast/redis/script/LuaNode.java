@@ -12,6 +12,24 @@ interface LuaNode {
 
     record Local(String name, int slot) implements Expression {}
 
+    /** A variable of an enclosing function. */
+    record Upvalue(String name, int index) implements Expression {}
+
+    /** The expression {@code ...}. */
+    record Varargs() implements Expression {}
+
+    /**
+     * The definition of a function. Its parameters have the first slots.
+     *
+     * @param parameters the number of named parameters
+     * @param hasArgTable whether the next slot gets the further arguments as the table {@code arg}
+     * @param captures for each upvalue, the {@link Local} or {@link Upvalue} of the enclosing function
+     * @param slots the number of slots that its variables need
+     * @param body its statements
+     */
+    record Definition(int parameters, boolean hasArgTable, List<Expression> captures, int slots, Block body)
+            implements Expression {}
+
     record Global(String name, int line) implements Expression {}
 
     record Index(Expression target, Expression key, int line) implements Expression {}

@@ -1,7 +1,6 @@
 package io.holdfast.redis.script;
 
 import io.holdfast.redis.script.LuaLexer.Kind;
-import io.holdfast.redis.script.LuaLexer.LuaSyntaxException;
 import io.holdfast.redis.script.LuaNode.Block;
 import io.holdfast.redis.script.LuaNode.Expression;
 import io.holdfast.redis.script.LuaNode.Statement;
@@ -11,28 +10,23 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Makes a syntax tree of a script. Scripts cannot define functions, so one array of slots holds all local variables.
- */
+/** Makes a syntax tree of a script. Each local variable gets a slot in the frame of its function. */
 final class LuaParser {
     /** Most blocks, parentheses and the like inside each other. The tree is walked recursively on every node. */
     private static final int MAX_LEVELS = 100;
 
-    /** Most operators, calls and indexes in one expression, for the same reason. */
+    /** Most operators, calls and indexes in one expression of the subset, which has no other limit on its depth. */
     private static final int MAX_OPERATORS = 500;
 
     private static final int MAX_LOCALS = 200;
+    private static final int MAX_UPVALUES = 60;
     private static final int UNARY_PRIORITY = 8;
 
     private final LuaLexer lexer;
-    private final List<Variable> locals = new ArrayList<>();
-
-    /** The slots of the visible variables. The budget does not cover a search through all variables for each name. */
-    private final Map<String, Integer> visible = new TreeMap<>();
-
-    private int slots;
+    private final LuaDialect dialect;
+    private Scope scope = new Scope(null, 0);
     private int levels;
-    private int loops;
+
     private int expressionLevels;
     private int operators;
 
@@ -42,22 +36,47 @@ final class LuaParser {
     /** A local variable, and the slot of the variable with the same name that it hides; -1 if there is none. */
     private record Variable(String name, int hiddenSlot) {}
 
-    private LuaParser(String source) {
+    /** The variables of the function that is being parsed. */
+    private static final class Scope {
+        final @Nullable Scope enclosing;
+        final int line;
+        final List<Variable> locals = new ArrayList<>();
+
+        /**
+         * The slots of the visible variables. The budget does not cover a search through all variables for each name.
+         */
+        final Map<String, Integer> visible = new TreeMap<>();
+
+        final Map<String, LuaNode.Upvalue> upvalues = new TreeMap<>();
+        final List<Expression> captures = new ArrayList<>();
+        int slots;
+        int loops;
+        boolean hasVarargs = true;
+        boolean usesVarargs;
+
+        Scope(@Nullable Scope enclosing, int line) {
+            this.enclosing = enclosing;
+            this.line = line;
+        }
+    }
+
+    private LuaParser(String source, LuaDialect dialect) {
+        this.dialect = dialect;
         lexer = new LuaLexer(source);
     }
 
-    static Chunk parse(String source) {
-        LuaParser parser = new LuaParser(source);
+    static Chunk parse(String source, LuaDialect dialect) {
+        LuaParser parser = new LuaParser(source, dialect);
         Block block = parser.block();
         if (parser.lexer.kind != Kind.END) {
             throw parser.lexer.errorNear("'<eof>' expected");
         }
-        return new Chunk(block, parser.slots);
+        return new Chunk(block, parser.scope.slots);
     }
 
     private Block block() {
         enter();
-        int outerLocals = locals.size();
+        int outerLocals = scope.locals.size();
         List<Statement> statements = new ArrayList<>();
         boolean last = false;
         while (!last && !endOfBlock()) {
@@ -111,12 +130,14 @@ final class LuaParser {
                 }
                 case "break" -> {
                     lexer.advance();
-                    if (loops == 0) {
+                    if (scope.loops == 0) {
                         throw lexer.errorNear("no loop to break");
                     }
                     return new LuaNode.Break();
                 }
-                case "function" -> throw functionDefinition();
+                case "function" -> {
+                    return functionStatement(line);
+                }
                 default -> {} // an expression
             }
         }
@@ -140,8 +161,8 @@ final class LuaParser {
     private Statement repeatStatement(int line) {
         lexer.advance();
         enter();
-        int outerLocals = locals.size();
-        loops++;
+        int outerLocals = scope.locals.size();
+        scope.loops++;
         // The condition sees the local variables of the body, so they are parsed in one scope.
         List<Statement> statements = new ArrayList<>();
         boolean last = false;
@@ -150,7 +171,7 @@ final class LuaParser {
             statements.add(statement());
             accept(";");
         }
-        loops--;
+        scope.loops--;
         expectClosing("until", "repeat", line);
         Expression condition = expression();
         endScope(outerLocals);
@@ -190,16 +211,23 @@ final class LuaParser {
     }
 
     private Block loopBody() {
-        loops++;
+        scope.loops++;
         Block body = block();
-        loops--;
+        scope.loops--;
         return body;
     }
 
     private Statement declaration() {
         lexer.advance();
         if (lexer.is("function")) {
-            throw functionDefinition();
+            int line = lexer.line;
+            beginFunction();
+            String name = name();
+            int slot = declare(List.of(name)); // before the body, which can call the function
+            return new Block(List.of(
+                    new LuaNode.Declaration(slot, 1, List.of()),
+                    new LuaNode.Assignment(
+                            List.of(new LuaNode.Local(name, slot)), List.of(functionBody(false, line)), line)));
         }
         List<String> names = new ArrayList<>(List.of(name()));
         while (accept(",")) {
@@ -209,26 +237,111 @@ final class LuaParser {
         return new LuaNode.Declaration(declare(names), names.size(), values);
     }
 
+    private Statement functionStatement(int line) {
+        beginFunction();
+        Expression target = variable();
+        while (accept(".")) {
+            target = new LuaNode.Index(target, new LuaNode.Constant(name()), line);
+        }
+        boolean isMethod = accept(":");
+        if (isMethod) {
+            target = new LuaNode.Index(target, new LuaNode.Constant(name()), line);
+        }
+        return new LuaNode.Assignment(List.of(target), List.of(functionBody(isMethod, line)), line);
+    }
+
+    private void beginFunction() {
+        checkFull("function definitions");
+        lexer.advance();
+    }
+
+    /** Parses the parameters and statements of a function. */
+    private Expression functionBody(boolean isMethod, int line) {
+        Scope enclosing = scope;
+        Scope function = new Scope(enclosing, line);
+        scope = function;
+        function.hasVarargs = false;
+        List<String> names = new ArrayList<>(isMethod ? List.of("self") : List.of());
+        expect("(");
+        if (!lexer.is(")")) {
+            do {
+                function.hasVarargs = accept("...");
+                if (!function.hasVarargs && lexer.kind != Kind.NAME) {
+                    throw lexer.errorNear("<name> or '...' expected");
+                }
+                names.add(function.hasVarargs ? "arg" : name());
+            } while (!function.hasVarargs && accept(","));
+        }
+        expect(")");
+        declare(names);
+        Block body = block();
+        expectEnd("function", line);
+        scope = enclosing;
+        return new LuaNode.Definition(
+                names.size() - (function.hasVarargs ? 1 : 0),
+                function.hasVarargs && !function.usesVarargs,
+                List.copyOf(function.captures),
+                function.slots,
+                body);
+    }
+
+    private Expression varargs() {
+        checkFull("'...'");
+        if (!scope.hasVarargs) {
+            throw lexer.errorNear("cannot use '...' outside a vararg function");
+        }
+        scope.usesVarargs = true;
+        lexer.advance();
+        return new LuaNode.Varargs();
+    }
+
+    private Expression variable() {
+        int line = lexer.line;
+        String name = name();
+        Expression found = find(name, scope);
+        return found != null ? found : new LuaNode.Global(name, line);
+    }
+
+    /** {@return the variable with a name as a function sees it; null if it is global} */
+    private @Nullable Expression find(String name, Scope function) {
+        Integer slot = function.visible.get(name);
+        if (slot != null) {
+            return new LuaNode.Local(name, slot);
+        }
+        LuaNode.Upvalue upvalue = function.upvalues.get(name);
+        Expression outer = upvalue != null || function.enclosing == null ? null : find(name, function.enclosing);
+        if (outer != null) {
+            if (function.captures.size() == MAX_UPVALUES) {
+                throw lexer.error("function at line " + function.line + " has more than " + MAX_UPVALUES + " upvalues");
+            }
+            upvalue = new LuaNode.Upvalue(name, function.captures.size());
+            function.captures.add(outer);
+            function.upvalues.put(name, upvalue);
+        }
+        return upvalue;
+    }
+
     /** Gives variables the next slots; they are visible from now to the end of the block. */
     private int declare(List<String> names) {
-        int first = locals.size();
+        int first = scope.locals.size();
         for (String name : names) {
-            locals.add(new Variable(name, visible.getOrDefault(name, -1)));
-            visible.put(name, locals.size() - 1);
+            scope.locals.add(new Variable(name, scope.visible.getOrDefault(name, -1)));
+            scope.visible.put(name, scope.locals.size() - 1);
         }
-        if (locals.size() > MAX_LOCALS) {
-            throw lexer.error("too many local variables (limit is " + MAX_LOCALS + ") in main function near '"
+        if (scope.locals.size() > MAX_LOCALS) {
+            throw lexer.error("too many local variables (limit is " + MAX_LOCALS + ") in "
+                    + (scope.enclosing == null ? "main function" : "function at line " + scope.line) + " near '"
                     + lexer.text + "'");
         }
-        slots = Math.max(slots, locals.size());
+        scope.slots = Math.max(scope.slots, scope.locals.size());
         return first;
     }
 
     /** Forgets the variables from a slot on. */
     private void endScope(int firstSlot) {
-        while (locals.size() > firstSlot) {
-            Variable ended = locals.removeLast();
-            visible.compute(ended.name, (name, slot) -> ended.hiddenSlot < 0 ? null : ended.hiddenSlot);
+        while (scope.locals.size() > firstSlot) {
+            Variable ended = scope.locals.removeLast();
+            scope.visible.compute(ended.name, (name, slot) -> ended.hiddenSlot < 0 ? null : ended.hiddenSlot);
         }
     }
 
@@ -246,6 +359,7 @@ final class LuaParser {
         }
         for (Expression target : targets) {
             if (!(target instanceof LuaNode.Local
+                    || target instanceof LuaNode.Upvalue
                     || target instanceof LuaNode.Global
                     || target instanceof LuaNode.Index)) {
                 throw lexer.errorNear("syntax error");
@@ -340,8 +454,13 @@ final class LuaParser {
                 case "{" -> {
                     return tableConstructor();
                 }
-                case "..." -> throw unsupported("'...'");
-                case "function" -> throw functionDefinition();
+                case "..." -> {
+                    return varargs();
+                }
+                case "function" -> {
+                    beginFunction();
+                    return functionBody(false, lexer.line);
+                }
                 default -> {} // a parenthesis, or an error
             }
         }
@@ -375,10 +494,7 @@ final class LuaParser {
 
     private Expression primaryExpression() {
         if (lexer.kind == Kind.NAME) {
-            int line = lexer.line;
-            String name = name();
-            int slot = visible.getOrDefault(name, -1);
-            return slot >= 0 ? new LuaNode.Local(name, slot) : new LuaNode.Global(name, line);
+            return variable();
         }
         if (!lexer.is("(")) {
             throw lexer.errorNear("unexpected symbol");
@@ -435,9 +551,13 @@ final class LuaParser {
             return new LuaNode.Field(key, expression());
         }
         Expression value = expression();
-        String name = value instanceof LuaNode.Global global
-                ? global.name()
-                : value instanceof LuaNode.Local local ? local.name() : null;
+        String name = switch (value) {
+            case LuaNode.Global global -> global.name();
+            case LuaNode.Local local -> local.name();
+            case LuaNode.Upvalue upvalue -> upvalue.name();
+            default -> null;
+        };
+
         // "name = value": the name was read as a variable.
         return name != null && accept("=")
                 ? new LuaNode.Field(new LuaNode.Constant(name), expression())
@@ -485,16 +605,14 @@ final class LuaParser {
     }
 
     private void countOperator() {
-        if (++operators > MAX_OPERATORS) {
+        if (dialect == LuaDialect.SUBSET && ++operators > MAX_OPERATORS) {
             throw lexer.error("expression too long: at most " + MAX_OPERATORS + " operators and calls");
         }
     }
 
-    private LuaSyntaxException functionDefinition() {
-        return unsupported("function definitions");
-    }
-
-    private LuaSyntaxException unsupported(@Nullable String what) {
-        return lexer.error("Holdfast does not support " + what + " in scripts");
+    private void checkFull(String syntax) {
+        if (dialect == LuaDialect.SUBSET) {
+            throw lexer.error("Holdfast does not support " + syntax + " in scripts");
+        }
     }
 }

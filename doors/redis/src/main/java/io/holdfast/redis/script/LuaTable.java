@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A Lua table. It iterates over items 1 to n first and then over other keys in the order in which they were added. */
@@ -19,8 +20,22 @@ final class LuaTable {
     private int measurement;
 
     /**
-     * A string or number as a key. All such keys can be compared with each other, so keys with the same hash code cost
-     * O(log n) and not O(n).
+     * The keys of {@link #others} in order, and their places; null until {@link #keyAfter} needs them. Removed keys
+     * stay, because a traversal can continue after a key that it has removed.
+     */
+    private @Nullable KeyOrder order;
+
+    private record KeyOrder(List<Object> keys, Map<Object, Integer> places) {
+        void add(Object key) {
+            if (places.putIfAbsent(key, keys.size()) == null) {
+                keys.add(key);
+            }
+        }
+    }
+
+    /**
+     * * A string or number as a key. All such keys can be compared with each other, so keys with the same hash code
+     * cost O(log n) and not O(n).
      */
     private record Scalar(Object value) implements Comparable<Scalar> {
         @Override
@@ -48,6 +63,7 @@ final class LuaTable {
 
     LuaTable makeReadOnly() {
         readOnly = true;
+        order(); // all scripts share the table, so it must not change later
         return this;
     }
 
@@ -78,6 +94,9 @@ final class LuaTable {
             grow();
         } else {
             others.put(normal(key), value);
+            if (order != null) {
+                order.add(normal(key));
+            }
         }
     }
 
@@ -192,9 +211,65 @@ final class LuaTable {
                 entries.add(Map.entry((double) (i + 1), value));
             }
         }
-        others.forEach((key, value) ->
-                entries.add(Map.entry(key instanceof Scalar scalar ? scalar.value : key, value)));
+        others.forEach((key, value) -> entries.add(Map.entry(plain(key), value)));
         return entries;
+    }
+
+    /** {@return the number of keys that the next call of {@link #keyAfter} has to copy} */
+    int unorderedKeys() {
+        return order == null ? others.size() : 0;
+    }
+
+    /** {@return the keys that traversals keep, also removed ones} */
+    List<Object> orderedKeys() {
+        return order == null
+                ? List.of()
+                : order.keys.stream().map(LuaTable::plain).toList();
+    }
+
+    private KeyOrder order() {
+        if (order == null) {
+            order = new KeyOrder(new ArrayList<>(), new LinkedHashMap<>());
+            others.keySet().forEach(order::add);
+        }
+        return order;
+    }
+
+    /** {@return whether a traversal can continue after a key} */
+    boolean hasPlace(Object key) {
+        return itemIndex(key) >= 0 || order().places.containsKey(normal(key));
+    }
+
+    /**
+     * Finds the next key that has a value.
+     *
+     * @param key a key that {@link #hasPlace}; null for the first one
+     * @param charge is called with each key that is looked at
+     * @return the next key; null after the last one
+     */
+    @Nullable
+    Object keyAfter(@Nullable Object key, Consumer<@Nullable Object> charge) {
+        KeyOrder known = order();
+        int index = itemIndex(key);
+        Integer place = key == null || (index >= 0 && index < items.size()) ? null : known.places.get(normal(key));
+        for (long i = index + 1L; place == null && i < items.size(); i++) {
+            charge.accept(null);
+            if (items.get((int) i) != null) {
+                return (double) (i + 1);
+            }
+        }
+        for (int i = place == null ? 0 : place + 1; i < known.keys.size(); i++) {
+            Object next = known.keys.get(i);
+            charge.accept(plain(next));
+            if (others.containsKey(next)) {
+                return plain(next);
+            }
+        }
+        return null;
+    }
+
+    private static Object plain(Object key) {
+        return key instanceof Scalar scalar ? scalar.value : key;
     }
 
     private static int itemIndex(@Nullable Object key) {

@@ -1,4 +1,4 @@
-/** Runs the subset of Lua 5.1 that lock scripts use, with a limit on steps and the error texts of Redis 7.0. */
+/** Runs Lua 5.1 deterministically and within a budget, with the error texts of Redis 7.0. */
 @NullMarked
 package io.holdfast.redis.script;
 

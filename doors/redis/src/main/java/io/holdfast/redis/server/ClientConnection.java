@@ -3,58 +3,52 @@ package io.holdfast.redis.server;
 import static io.holdfast.redis.server.ServerCommands.bulk;
 
 import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.ConnectionLimits;
+import io.holdfast.redis.keyspace.BlockingCommands;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.RedisCommand;
+import io.holdfast.redis.keyspace.RequestOptions;
+import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.server.ReplyQueue.PendingReply;
 import io.holdfast.redis.value.CommandException;
+import io.holdfast.redis.value.GlobPattern;
 import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.DecoderException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client: its protocol version, transaction and subscriptions. Only the thread of the connection uses the fields.
+ * Runs the commands of one client in their order, and sends the replies. Transactions, subscriptions, tracking and
+ * waiting have classes of their own. Only the thread of the connection uses their fields.
  */
-final class ClientConnection extends SimpleChannelInboundHandler<List<String>> implements Subscriptions.Subscriber {
+final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
     /** The connection stops reading while its waiting and running commands have this many bytes. */
     private static final long MAX_COMMAND_BYTES = 512 << 10;
 
-    /** The heap of a subscription or a watched key, without its name. */
-    private static final int NAME_BYTES = 256;
-
-    /** Stands for the revision of a key whose {@code WATCH} failed. */
-    private static final long WATCH_FAILED = Long.MAX_VALUE;
+    /** The heap of a subscription, a watched key or a tracked key, without its name. */
+    static final int NAME_BYTES = 256;
 
     /** How often, and how many times, a subscription checks whether the node has caught up. */
     private static final int CATCH_UP_MILLIS = 50;
 
     private static final int CATCH_UP_CHECKS = 100;
 
-    private static final Pattern WILDCARD = Pattern.compile("[*?\\[\\\\]");
-
-    private static final int MAX_SUBSCRIPTIONS = 10_000;
-
-    /** How often a waiting {@code HOLDFAST.LOCK} tries again even if nobody has released the lock, in ns. */
-    private static final long RETRY_NANOS = 1_000_000_000;
+    private static final String NOTIFICATIONS = "notify-keyspace-events";
 
     private static final Set<String> WITHOUT_PASSWORD = Set.of("auth", "hello", "quit", "reset");
     private static final Set<String> WHILE_SUBSCRIBED = Set.of(
@@ -88,12 +82,8 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     /** Commands with subcommands, which errors name too. */
     private static final Set<String> CONTAINERS = Set.of("client", "cluster", "command", "config", "script");
 
-    /** Commands that the server itself sends for transactions. */
-    private static final Set<String> INTERNAL = Set.of("holdfast.exec", "holdfast.revision");
-
     private static final AtomicLong LAST_ID = new AtomicLong();
 
-    private final int maxRequestBytes;
     private final CommandSubmitter commands;
     private final Subscriptions subscriptions;
     private final long id = LAST_ID.incrementAndGet();
@@ -104,25 +94,20 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     private final ReplyQueue replies;
     private final ConnectionLimits limits;
 
-    private final Set<String> channels = new TreeSet<>();
-    private final Set<String> patterns = new TreeSet<>();
-    private final Map<String, Long> watched = new LinkedHashMap<>();
-    private @Nullable ChannelHandlerContext context;
-    private @Nullable List<List<String>> transaction;
-    private boolean transactionFailed;
-    private long transactionBytes;
+    private final ClientTransaction transaction;
+    private final ClientSubscriptions channels;
+    private final ClientTracking tracking;
 
-    /** The heap of the commands in the inbox and under way, of the queued ones, and of all names that are kept. */
+    private @Nullable ChannelHandlerContext context;
+    /** The heap of the commands in the inbox and under way. */
     private long commandBytes;
 
-    private long queuedBytes;
-    private long subscribedBytes;
-    private long watchedBytes;
     private long reportedBytes;
     private int catchUpChecks;
-    private int version = 2;
+    private volatile int version = 2; // other connections read it to send invalidations
     private String name = "";
-    private @Nullable LockWait lockWait;
+    private int database;
+    private @Nullable WaitingCommand waiting;
     private @Nullable RedisReply protocolError;
     private boolean authenticated;
     private boolean blocked;
@@ -134,18 +119,22 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             int maxRequestBytes, CommandSubmitter commands, Subscriptions subscriptions, ConnectionLimits limits) {
         this.limits = limits;
         this.replies = new ReplyQueue(limits);
-        this.maxRequestBytes = maxRequestBytes;
+
         this.commands = commands;
         this.subscriptions = subscriptions;
+        this.transaction = new ClientTransaction(this, replies, limits, maxRequestBytes);
+        this.channels = new ClientSubscriptions(this, replies, commands, subscriptions);
+        this.tracking = new ClientTracking(this, commands, subscriptions.tracking, limits);
         authenticated = commands.isAuthenticated();
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext newContext) {
         context = newContext;
+        subscriptions.tracking.addConnection(id, this);
     }
 
-    private ChannelHandlerContext context() {
+    ChannelHandlerContext context() {
         return Objects.requireNonNull(context);
     }
 
@@ -175,10 +164,12 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     public void channelInactive(ChannelHandlerContext ignored) {
         closing = true;
         inbox.clear();
-        if (lockWait != null) {
-            lockWait.end();
+        if (waiting != null) {
+            waiting.abandon();
         }
-        leaveAll();
+        channels.leaveAll();
+        tracking.stop();
+        subscriptions.tracking.removeConnection(id);
     }
 
     @Override
@@ -201,7 +192,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             runInbox();
             sendReplies();
         } while (canRun());
-        long heldBytes = commandBytes + queuedBytes + subscribedBytes + watchedBytes + name.length();
+        long heldBytes = commandBytes + transaction.bytes() + channels.bytes() + name.length();
         limits.add(heldBytes - reportedBytes);
         reportedBytes = heldBytes;
         boolean hasRoom = inbox.size() + replies.size() < ReplyQueue.MAX_PENDING
@@ -228,8 +219,8 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             }
         }
         running = false;
-        // The commands before the error are answered first, unless one of them waits for a lock.
-        if (protocolError != null && !closing && (inbox.isEmpty() || lockWait != null)) {
+        // The commands before the error are answered first, unless one of them waits.
+        if (protocolError != null && !closing && (inbox.isEmpty() || waiting != null)) {
             inbox.clear();
             closeAfter(protocolError);
         }
@@ -241,8 +232,54 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
 
     // ---- replies ----
 
-    private void reply(RedisReply reply) {
+    void reply(RedisReply reply) {
         replies.add(reply);
+    }
+
+    /** Sends a message from any thread, unless the client may not receive it or does not read its messages. */
+    void push(RedisReply message, Supplier<Delivery> delivery) {
+        if (!context().channel().isActive()) {
+            return;
+        }
+        long bytes = NAME_BYTES + RedisReply.bytes(message);
+        limits.add(bytes);
+        context().executor().execute(() -> {
+            limits.add(-bytes);
+            boolean isReading = context().channel().isWritable() && replies.size() <= 2 * ReplyQueue.MAX_PENDING;
+            Delivery decision = commands.isAuthenticated() ? delivery.get() : Delivery.CLOSE;
+            if (decision == Delivery.CLOSE || (decision == Delivery.SEND && !isReading)) {
+                close();
+            } else if (decision == Delivery.SEND && !closing) {
+                replies.push(message);
+                sendReplies();
+            }
+        });
+    }
+
+    /** What happens to a message. It is decided on the thread of the connection. */
+    enum Delivery {
+        SEND,
+        SKIP,
+        /** The client has lost a permission that it had when it subscribed. */
+        CLOSE
+    }
+
+    /** {@return whether the client can tell messages from replies without a subscription} */
+    boolean receivesPushes() {
+        return version >= 3;
+    }
+
+    /** Sends the invalidation of a key in the form that this connection can receive, if there is one. */
+    void invalidate(String storedName) {
+        RedisReply keys = RedisReply.strings(List.of(Databases.keyOf(storedName)));
+        Supplier<Delivery> delivery = () -> commands.canRead(storedName) ? Delivery.SEND : Delivery.SKIP;
+        if (receivesPushes()) {
+            push(new RedisReply.Array(List.of(bulk("invalidate"), keys)), delivery);
+        } else {
+            push(
+                    new RedisReply.Array(List.of(bulk("message"), bulk(ClientSubscriptions.INVALIDATIONS), keys)),
+                    () -> channels.isEmpty() ? Delivery.SKIP : delivery.get());
+        }
     }
 
     private void closeAfter(RedisReply reply) {
@@ -255,12 +292,12 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         replies.send(context(), version);
     }
 
-    private void close() {
+    void close() {
         var unused = context().close();
     }
 
     /** Submits a command on data. If its outcome is unknown, the connection is closed, as when Redis stops. */
-    private void submit(List<String> command, Consumer<RedisReply> then) {
+    void submit(List<String> command, Consumer<RedisReply> then) {
         long bytes = RequestDecoder.bytes(command);
         commandBytes += bytes;
         commands.submit(command).whenComplete((reply, problem) -> {
@@ -275,7 +312,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
                     close();
                     return;
                 }
-                then.accept(reply);
+                then.accept(explainLevel(command, reply));
                 if (!running && !isAdvanceDue) { // if it is running, the command ended at once, and the caller proceeds
                     // After the other replies of the same log entry, so that one write sends all of them.
                     isAdvanceDue = true;
@@ -290,9 +327,55 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         });
     }
 
+    /** The store does not know a command or prefix that this server knows, so its feature level is lower. */
+    private static RedisReply explainLevel(List<String> command, RedisReply reply) {
+        return reply instanceof RedisReply.ErrorReply error
+                        && error.text().startsWith("ERR unknown command '" + command.getFirst() + "'")
+                ? new RedisReply.ErrorReply("ERR this command, option or database needs feature level "
+                        + FeatureLevel.REDIS_LIBRARIES + "; upgrade all nodes, and remove upgrade.max-feature-level")
+                : reply;
+    }
+
     private void submit(List<String> command) {
         PendingReply next = replies.reserve();
-        submit(command, next::set);
+        submit(withOptions(command), next::set);
+    }
+
+    /** Submits a command, and runs no later one until its reply is known. */
+    void submitAndBlock(List<String> command, Function<RedisReply, RedisReply> then) {
+        PendingReply result = replies.reserve();
+        blocked = true;
+        submit(command, reply -> {
+            result.set(then.apply(reply));
+            blocked = false;
+        });
+    }
+
+    RequestOptions options() {
+        return new RequestOptions(database, tracking.name(), tracking.tracksNextReads());
+    }
+
+    private List<String> withOptions(List<String> command) {
+        RequestOptions options = options();
+        return options.equals(RequestOptions.NONE) ? command : options.addTo(command);
+    }
+
+    void select(int number) {
+        database = number;
+    }
+
+    /** Runs no later command until this one has ended. */
+    private void await(WaitingCommand command) {
+        blocked = true;
+        waiting = command;
+        command.start();
+    }
+
+    /** Sends the reply to the command that has waited. It has reserved no place, so that messages could pass it. */
+    void endWait(RedisReply reply) {
+        reply(reply);
+        waiting = null;
+        blocked = false;
     }
 
     // ---- commands ----
@@ -308,7 +391,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         if (!authenticated && !WITHOUT_PASSWORD.contains(command)) {
             throw new CommandException("NOAUTH Authentication required.");
         }
-        boolean subscribed = !channels.isEmpty() || !patterns.isEmpty();
+        boolean subscribed = !channels.isEmpty();
         if (subscribed && version == 2 && !WHILE_SUBSCRIBED.contains(command)) {
             boolean hasSubcommand = CONTAINERS.contains(command) && words.size() > 1;
             throw new CommandException("ERR Can't execute '" + command
@@ -316,34 +399,37 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
                     + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
         }
         switch (command) {
-            case "multi", "exec", "discard", "watch" -> runTransactionCommand(command, words);
+            case "multi", "exec", "discard", "watch" -> transaction.run(command, words);
             case "quit" -> closeAfter(RedisReply.OK);
             case "reset" -> reset();
             default -> {
-                if (transaction != null) {
-                    enqueue(command, words, transaction);
+                if (transaction.isOpen()) {
+                    transaction.enqueue(words, !CONNECTION_COMMANDS.containsKey(command));
                 } else {
                     runNow(command, words, subscribed);
                 }
             }
         }
+        if (!transaction.isOpen() && !command.equals("client")) {
+            tracking.commandEnded();
+        }
     }
 
     /** Refuses an unknown command and a wrong number of words. In a transaction, that makes all of it fail. */
     private void checkWords(String command, List<String> words) {
-        RedisCommand found = INTERNAL.contains(command) ? null : CommandTable.COMMANDS.get(command);
+        RedisCommand found = CommandTable.isInternal(command) ? null : CommandTable.COMMANDS.get(command);
         Integer arity = found != null
                 ? (Integer) found.arity()
                 : ServerCommands.contains(command)
                         ? (Integer) ServerCommands.words(command)
                         : CONNECTION_COMMANDS.get(command);
         if (arity == null) {
-            transactionFailed |= transaction != null;
+            transaction.fail();
             throw new CommandException(CommandTable.unknownCommand(words).text());
         }
         boolean valid = arity < 0 ? words.size() >= -arity : words.size() == arity;
-        if (!valid || (command.equals("ping") && words.size() > 2 && transaction == null)) {
-            transactionFailed |= transaction != null;
+        if (!valid || (command.equals("ping") && words.size() > 2 && !transaction.isOpen())) {
+            transaction.fail();
             throw new CommandException("ERR wrong number of arguments for '" + command + "' command");
         }
     }
@@ -363,8 +449,8 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             }
             case "subscribe", "ssubscribe" -> subscribe(command, words, false);
             case "psubscribe" -> subscribe(command, words, true);
-            case "unsubscribe", "sunsubscribe" -> unsubscribe(command, words, false);
-            case "punsubscribe" -> unsubscribe(command, words, true);
+            case "unsubscribe", "sunsubscribe" -> channels.unsubscribe(command, words, false);
+            case "punsubscribe" -> channels.unsubscribe(command, words, true);
             case "publish", "spublish" -> {
                 PendingReply next = replies.reserve();
                 submit(
@@ -375,8 +461,13 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
                                         : reply));
             }
             case "holdfast.lock" -> lock(words);
+            case "config" -> configure(words);
             default -> {
-                if (ServerCommands.contains(command)) {
+                if (command.equals("client") && ClientTracking.isSwitch(words)) {
+                    tracking.switchOnOrOff(words);
+                } else if (BlockingCommands.contains(command)) {
+                    await(new WaitingCommand.ForElement(this, subscriptions, words));
+                } else if (ServerCommands.contains(command)) {
                     reply(answer(command, words));
                 } else {
                     submit(words);
@@ -407,7 +498,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
     }
 
     /** Answers a command that needs no keys. */
-    private RedisReply answer(String command, List<String> words) {
+    RedisReply answer(String command, List<String> words) {
         return switch (command) {
             case "auth" -> {
                 boolean hasUser = words.size() > 2;
@@ -417,11 +508,38 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             case "hello" -> hello(words);
             case "client" -> client(words);
             case "unwatch" -> {
-                unwatch();
+                transaction.unwatch();
+                yield RedisReply.OK;
+            }
+            case "select" -> {
+                database = Databases.parse(words.get(1));
                 yield RedisReply.OK;
             }
             default -> ServerCommands.run(command, words, commands.replication());
         };
+    }
+
+    /** Reads or changes {@code notify-keyspace-events}, the only setting that clients have. It is replicated state. */
+    private void configure(List<String> words) {
+        String subcommand = CommandTable.lowerCase(words.get(1));
+        List<String> names = words.subList(2, words.size()).stream()
+                .map(CommandTable::lowerCase)
+                .toList();
+        if (subcommand.equals("set") && names.size() == 2 && names.getFirst().equals(NOTIFICATIONS)) {
+            submit(List.of("holdfast.notifications", words.get(3)));
+        } else if (subcommand.equals("get") && names.stream().anyMatch(ClientConnection::matchesNotifications)) {
+            submitAndBlock(
+                    List.of("holdfast.notifications"),
+                    flags -> flags instanceof RedisReply.Bulk
+                            ? new RedisReply.Mapping(List.of(bulk(NOTIFICATIONS), flags))
+                            : answer("config", words));
+        } else {
+            reply(answer("config", words));
+        }
+    }
+
+    private static boolean matchesNotifications(String pattern) {
+        return pattern.length() <= NAME_BYTES && GlobPattern.matches(pattern, NOTIFICATIONS, Budget.strict());
     }
 
     private void checkPassword(String user, String password) {
@@ -489,15 +607,17 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
                 name = words.get(2);
                 yield RedisReply.OK;
             }
+            case "tracking", "caching", "getredir", "trackinginfo" -> tracking.answer(subcommand, words);
             case "setinfo", "no-evict", "no-touch" -> RedisReply.OK;
             default -> throw new CommandException("ERR unknown subcommand '" + words.get(1) + "'. Try CLIENT HELP.");
         };
     }
 
     private void reset() {
-        leaveAll();
-        endTransaction();
-        unwatch();
+        channels.leaveAll();
+        transaction.discard();
+        tracking.stop();
+        database = 0;
         version = 2;
         name = "";
         commands.logout();
@@ -514,229 +634,16 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
         if (words.size() != 7 || !CommandTable.lowerCase(words.get(5)).equals("wait")) {
             throw new CommandException("ERR syntax error");
         }
-        long waitMillis = Math.max(0, Math.min(RedisNumbers.integerArgument(words.get(6)), TimeUnit.DAYS.toMillis(1)));
-        blocked = true;
-        lockWait = new LockWait(words.subList(0, 5), System.nanoTime() + waitMillis * 1_000_000, replies.reserve());
-        lockWait.tryLock();
+        await(new WaitingCommand.ForLock(
+                this, subscriptions, words.subList(0, 5), RedisNumbers.integerArgument(words.get(6))));
     }
-
-    /** A {@code HOLDFAST.LOCK} that waits until it gets the lock. Only the thread of the connection uses its fields. */
-    private final class LockWait implements Runnable {
-        private final List<String> words;
-        private final long endNanos;
-        private final PendingReply result;
-        private boolean isTrying;
-        private boolean isReleased;
-        private @Nullable Future<?> retry;
-
-        LockWait(List<String> words, long endNanos, PendingReply result) {
-            this.words = words;
-            this.endNanos = endNanos;
-            this.result = result;
-            subscriptions.addLockWait(words.get(1), this);
-        }
-
-        /** Tries again, because the lock was released. */
-        @Override
-        public void run() {
-            context().executor().execute(() -> {
-                isReleased = true;
-                if (!isTrying && lockWait == this) {
-                    tryLock();
-                }
-            });
-        }
-
-        void tryLock() {
-            if (retry != null) {
-                retry.cancel(false);
-            }
-            isTrying = true;
-            isReleased = false;
-            submit(words, this::tried);
-        }
-
-        private void tried(RedisReply reply) {
-            isTrying = false;
-            long left = endNanos - System.nanoTime();
-            if (!(reply instanceof RedisReply.Null) || closing || left <= 0) {
-                result.set(reply);
-                blocked = false;
-                end();
-            } else if (isReleased) {
-                tryLock();
-            } else {
-                retry = context().executor().schedule(this::tryLock, Math.min(left, RETRY_NANOS), TimeUnit.NANOSECONDS);
-            }
-        }
-
-        void end() {
-            subscriptions.removeLockWait(words.get(1), this);
-            if (retry != null) {
-                retry.cancel(false);
-            }
-            lockWait = null;
-        }
-    }
-
-    // ---- transactions ----
-
-    private void runTransactionCommand(String command, List<String> words) {
-        switch (command) {
-            case "multi" -> {
-                if (transaction != null) {
-                    throw new CommandException("ERR MULTI calls can not be nested");
-                }
-                transaction = new ArrayList<>();
-                reply(RedisReply.OK);
-            }
-            case "discard" -> {
-                if (transaction == null) {
-                    throw new CommandException("ERR DISCARD without MULTI");
-                }
-                endTransaction();
-                unwatch();
-                reply(RedisReply.OK);
-            }
-            case "watch" -> {
-                if (transaction != null) {
-                    throw new CommandException("ERR WATCH inside MULTI is not allowed");
-                }
-                watch(words.subList(1, words.size()));
-            }
-            default -> exec();
-        }
-    }
-
-    /** Notes the revision of each key. Later commands wait for it. If it fails, so does the next {@code EXEC}. */
-    private void watch(List<String> keys) {
-        List<String> request = new ArrayList<>(List.of("holdfast.revision"));
-        request.addAll(keys);
-        PendingReply result = replies.reserve();
-        blocked = true;
-        submit(request, reply -> {
-            for (int i = 0; i < keys.size(); i++) {
-                long revision = reply instanceof RedisReply.Array array
-                        ? ((RedisReply.Int) array.items().get(i)).value()
-                        : WATCH_FAILED;
-                watchedBytes += watched.containsKey(keys.get(i))
-                        ? 0
-                        : NAME_BYTES + keys.get(i).length();
-                watched.merge(keys.get(i), revision, (first, later) -> first == WATCH_FAILED ? later : first);
-            }
-            result.set(reply instanceof RedisReply.Array ? RedisReply.OK : reply);
-            blocked = false;
-        });
-    }
-
-    private void unwatch() {
-        watched.clear();
-        watchedBytes = 0;
-    }
-
-    private void enqueue(String command, List<String> words, List<List<String>> queue) {
-        if (CONNECTION_COMMANDS.containsKey(command)) {
-            transactionFailed = true;
-            throw new CommandException("ERR Holdfast does not support '" + command + "' inside MULTI");
-        }
-        transactionBytes +=
-                words.stream().mapToLong(word -> word.length() + 16L).sum();
-        if (transactionBytes > maxRequestBytes) {
-            transactionFailed = true;
-            queue.clear();
-            limits.tooLarge();
-            throw new CommandException("ERR transaction too large: at most " + maxRequestBytes + " bytes");
-        }
-        queue.add(words);
-        queuedBytes += RequestDecoder.bytes(words);
-        reply(new RedisReply.Status("QUEUED"));
-    }
-
-    /** Submits the commands on data as one request. The others are answered here, in their places. */
-    private void exec() {
-        List<List<String>> queue = transaction;
-        if (queue == null) {
-            throw new CommandException("ERR EXEC without MULTI");
-        }
-        boolean failed = transactionFailed;
-        boolean hasWatchFailed = watched.containsValue(WATCH_FAILED);
-        endTransaction();
-        List<String> request = new ArrayList<>(List.of("holdfast.exec", Integer.toString(watched.size())));
-        watched.forEach((key, revision) -> request.addAll(List.of(key, Long.toString(revision))));
-        unwatch();
-        if (failed) {
-            throw new CommandException("EXECABORT Transaction discarded because of previous errors.");
-        }
-        if (hasWatchFailed) {
-            reply(RedisReply.NULL_ARRAY); // as if a watched key had changed
-            return;
-        }
-        for (List<String> command : queue) {
-            if (!ServerCommands.contains(CommandTable.lowerCase(command.getFirst()))) {
-                request.add(Integer.toString(command.size()));
-                request.addAll(command);
-            }
-        }
-        PendingReply result = replies.reserve();
-        submit(
-                request,
-                reply -> result.set(
-                        reply instanceof RedisReply.Array array
-                                ? new RedisReply.Array(
-                                        addServerReplies(queue, array.items().iterator()))
-                                : reply));
-    }
-
-    private List<RedisReply> addServerReplies(List<List<String>> queue, Iterator<? extends RedisReply> others) {
-        List<RedisReply> all = new ArrayList<>();
-        long serverBytes = 0;
-        for (List<String> command : queue) {
-            String commandName = CommandTable.lowerCase(command.getFirst());
-            if (!ServerCommands.contains(commandName)) {
-                all.add(others.next());
-            } else if (serverBytes > Budget.MAX_OUTPUT) {
-                all.add(new RedisReply.ErrorReply(
-                        "ERR not executed: the reply has more than " + Budget.MAX_OUTPUT + " bytes"));
-            } else {
-                try {
-                    all.add(answer(commandName, command));
-                } catch (CommandException e) {
-                    all.add(e.reply());
-                }
-                serverBytes += RedisReply.bytes(all.getLast());
-            }
-        }
-        return all;
-    }
-
-    private void endTransaction() {
-        transaction = null;
-        transactionFailed = false;
-        transactionBytes = 0;
-        queuedBytes = 0;
-    }
-
-    // ---- subscriptions ----
 
     private void subscribe(String command, List<String> words, boolean pattern) {
-        Set<String> names = pattern ? patterns : channels;
-        if (channels.size() + patterns.size() + words.size() > MAX_SUBSCRIPTIONS) {
-            throw new CommandException("ERR too many subscriptions: at most " + MAX_SUBSCRIPTIONS + " per connection");
-        }
-        for (String channel : words.subList(1, words.size())) {
-            if (!commands.canSubscribe(pattern ? WILDCARD.split(channel, 2)[0] : channel)) {
-                throw new CommandException(
-                        "NOPERM this user has no permissions to access one of the channels used as arguments");
-            }
-        }
-        if (!commands.hasCaughtUp()) {
+        channels.checkSubscription(words, pattern);
+        if (commands.hasCaughtUp()) {
+            channels.subscribe(command, words, pattern);
+        } else {
             runAfterCatchingUp(words);
-            return;
-        }
-        for (String channel : words.subList(1, words.size())) {
-            subscribedBytes += names.add(channel) ? NAME_BYTES + channel.length() : 0;
-            subscriptions.add(pattern, channel, this);
-            confirm(command, bulk(channel));
         }
     }
 
@@ -754,68 +661,5 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> i
             advance();
         };
         var unused = context().executor().schedule(again, CATCH_UP_MILLIS, TimeUnit.MILLISECONDS);
-    }
-
-    private void unsubscribe(String command, List<String> words, boolean pattern) {
-        Set<String> names = pattern ? patterns : channels;
-        List<String> left = words.size() > 1 ? words.subList(1, words.size()) : List.copyOf(names);
-        for (String channel : left) {
-            subscribedBytes -= names.remove(channel) ? NAME_BYTES + channel.length() : 0;
-            subscriptions.remove(pattern, channel, this);
-            confirm(command, bulk(channel));
-        }
-        if (left.isEmpty()) {
-            confirm(command, RedisReply.NULL);
-        }
-    }
-
-    private void confirm(String command, RedisReply channel) {
-        replies.push(new RedisReply.Array(
-                List.of(bulk(command), channel, new RedisReply.Int(channels.size() + patterns.size()))));
-    }
-
-    private void leaveAll() {
-        channels.forEach(channel -> subscriptions.remove(false, channel, this));
-        patterns.forEach(pattern -> subscriptions.remove(true, pattern, this));
-        channels.clear();
-        patterns.clear();
-        subscribedBytes = 0;
-    }
-
-    @Override
-    public void receive(String channel, String text) {
-        push(channel, RedisReply.strings(List.of("message", channel, text)));
-    }
-
-    @Override
-    public void receiveByPattern(String pattern, String channel, String text) {
-        push(channel, RedisReply.strings(List.of("pmessage", pattern, channel, text)));
-    }
-
-    @Override
-    public void messagesLost() {
-        close();
-    }
-
-    /**
-     * Sends a message. Closes the connection instead if the client does not read its messages, or may no longer receive
-     * them.
-     */
-    private void push(String channel, RedisReply message) {
-        if (!context().channel().isActive()) {
-            return;
-        }
-        long bytes = NAME_BYTES + RedisReply.bytes(message);
-        limits.add(bytes);
-        context().executor().execute(() -> {
-            limits.add(-bytes);
-            boolean isReading = context().channel().isWritable() && replies.size() <= 2 * ReplyQueue.MAX_PENDING;
-            if (!isReading || !commands.isAuthenticated() || !commands.canSubscribe(channel)) {
-                close();
-            } else if (!closing) {
-                replies.push(message);
-                sendReplies();
-            }
-        });
     }
 }

@@ -37,6 +37,11 @@ public interface CommandSubmitter {
         return true;
     }
 
+    /** {@return whether the client can read the key with a stored name, and so can learn of its changes} */
+    default boolean canRead(String name) {
+        return true;
+    }
+
     /** {@return whether this node has caught up since its start, so that the messages that it sends are new} */
     default boolean hasCaughtUp() {
         return true;

@@ -8,8 +8,10 @@ import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.redis.failover.NodeReplication;
 import io.holdfast.redis.failover.Replication;
+import io.holdfast.redis.keyspace.BlockingCommands;
 import io.holdfast.redis.keyspace.HolderCommands;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
+import io.holdfast.redis.keyspace.RequestOptions;
 import io.holdfast.redis.value.RedisReply;
 import java.security.MessageDigest;
 import java.util.List;
@@ -83,6 +85,12 @@ final class RedisClient implements CommandSubmitter {
     }
 
     @Override
+    public boolean canRead(String name) {
+        return caller().filter(it -> it.isAdministrator() || ReplicatedKeyspace.canRead(name, it.readable()))
+                .isPresent();
+    }
+
+    @Override
     public Replication replication() {
         return replication;
     }
@@ -106,7 +114,9 @@ final class RedisClient implements CommandSubmitter {
             if (!isUnrestricted(caller.get())
                     && reply instanceof RedisReply.ErrorReply error
                     && error.text().startsWith("NOPERM")) {
-                node.auditRefusal(caller, command.getFirst(), Map.of("message", error.text()));
+                List<String> words = RequestOptions.removeFrom(command);
+                String action = words.get(words.getFirst().equals(BlockingCommands.WAIT) ? 3 : 0);
+                node.auditRefusal(caller, action, Map.of("message", error.text()));
             }
             return reply;
         });

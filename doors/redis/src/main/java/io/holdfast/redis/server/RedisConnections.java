@@ -8,7 +8,7 @@ import io.holdfast.door.DoorContext;
 import io.holdfast.door.OpenDoor;
 import io.holdfast.redis.failover.NodeReplication;
 import io.holdfast.redis.failover.Sentinel;
-import io.holdfast.redis.keyspace.Keyspace.PublishedMessage;
+import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.netty.channel.Channel;
 import io.netty.channel.WriteBufferWaterMark;
@@ -80,9 +80,11 @@ final class RedisConnections implements OpenDoor {
 
     @Override
     public void onMessage(Bytes encoded) {
-        PublishedMessage message = ReplicatedKeyspace.decodeMessage(encoded);
-        if (sentinel.isEmpty() || !Sentinel.isOwnChannel(message.channel())) {
-            subscriptions.publish(message.channel(), message.text());
+        KeyspaceMessage message = KeyspaceMessage.decode(encoded);
+        if (!(message instanceof KeyspaceMessage.Published it
+                && sentinel.isPresent()
+                && Sentinel.isOwnChannel(it.channel()))) {
+            subscriptions.deliver(message);
         }
     }
 

@@ -16,6 +16,10 @@ final class ReplyWriter {
             case RedisReply.ErrorReply error -> line(output, '-', error.text());
             case RedisReply.Int number -> line(output, ':', Long.toString(number.value()));
             case RedisReply.Bulk bulk -> bulk(output, bulk.value());
+            case RedisReply.Bool condition when version >= 3 -> line(output, '#', condition.value() ? "t" : "f");
+            case RedisReply.Bool condition -> line(output, ':', condition.value() ? "1" : "0");
+            case RedisReply.Members members ->
+                items(output, version >= 3 ? '~' : '*', members.items().size(), members.items(), version);
             case RedisReply.Decimal number
             when version >= 3 -> line(output, ',', RedisNumbers.text(number.value(), 17));
             case RedisReply.Decimal number -> bulk(output, RedisNumbers.text(number.value(), 17));

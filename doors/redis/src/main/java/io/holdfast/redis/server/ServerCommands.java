@@ -4,7 +4,6 @@ import io.holdfast.redis.failover.Replication;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.RedisCommand;
 import io.holdfast.redis.value.CommandException;
-import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,14 +55,11 @@ final class ServerCommands {
         return switch (name) {
             case "info" -> bulk(info(replication.isServing()));
             case "command" -> describeCommands(command);
-            case "select" -> {
-                long index = RedisNumbers.integerArgument(command.get(1));
-                yield index == 0 ? RedisReply.OK : new RedisReply.ErrorReply("ERR DB index is out of range");
-            }
             case "config" -> {
                 if (command.size() < 3
                         || !CommandTable.lowerCase(command.get(1)).equals("get")) {
-                    throw new CommandException("ERR Holdfast is not configured by CONFIG");
+                    throw new CommandException(
+                            "ERR Holdfast is not configured by CONFIG, except notify-keyspace-events outside MULTI");
                 }
                 yield new RedisReply.Mapping(List.of());
             }

@@ -2,17 +2,22 @@ package io.holdfast.redis.server;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.OverBudgetException;
+import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.value.GlobPattern;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** Tracks the Redis clients of this node that subscribe to channels or wait for locks. Safe for use by many threads. */
+/**
+ * Tracks the Redis clients of this node that subscribe to channels, track keys or wait. Safe for use by many threads.
+ */
 public final class Subscriptions {
     private final Map<String, Set<Subscriber>> byChannel = new ConcurrentHashMap<>();
     private final Map<String, Set<Subscriber>> byPattern = new ConcurrentHashMap<>();
     private final Map<String, Set<Runnable>> lockWaits = new ConcurrentHashMap<>();
+    private final Map<String, Runnable> elementWaits = new ConcurrentHashMap<>();
+    final TrackedKeys tracking = new TrackedKeys();
 
     /** Creates an empty registry. */
     public Subscriptions() {}
@@ -34,6 +39,24 @@ public final class Subscriptions {
         Stream.concat(byChannel.values().stream(), byPattern.values().stream())
                 .flatMap(Set::stream)
                 .forEach(Subscriber::messagesLost);
+        tracking.messagesLost();
+        elementWaits.values().forEach(Runnable::run);
+    }
+
+    /**
+     * Passes a message of the keyspace to the connections that it concerns.
+     *
+     * @param message the next message in log order
+     */
+    public void deliver(KeyspaceMessage message) {
+        switch (message) {
+            case KeyspaceMessage.Published it -> publish(it.channel(), it.text());
+            case KeyspaceMessage.KeyRead it -> tracking.keyRead(it.name(), it.client());
+            case KeyspaceMessage.KeyChanged it -> tracking.keyChanged(it.name(), it.client());
+            case KeyspaceMessage.WaiterCalled it ->
+                elementWaits.getOrDefault(it.id(), () -> {}).run();
+            case KeyspaceMessage.Lost ignored -> messagesLost();
+        }
     }
 
     /**
@@ -55,9 +78,9 @@ public final class Subscriptions {
         });
     }
 
-    /** {@return whether a connection has a subscription} */
+    /** {@return whether a connection needs the messages of the keyspace} */
     public boolean hasSubscribers() {
-        return !byChannel.isEmpty() || !byPattern.isEmpty();
+        return !byChannel.isEmpty() || !byPattern.isEmpty() || !elementWaits.isEmpty() || tracking.hasClients();
     }
 
     /** {@return whether a connection waits for a lock, so that {@link #released} must be called} */
@@ -72,6 +95,14 @@ public final class Subscriptions {
      */
     public void released(String key) {
         lockWaits.getOrDefault(key, Set.of()).forEach(Runnable::run);
+    }
+
+    void addElementWait(String id, Runnable wait) {
+        elementWaits.put(id, wait);
+    }
+
+    void removeElementWait(String id) {
+        elementWaits.remove(id);
     }
 
     void addLockWait(String key, Runnable wait) {

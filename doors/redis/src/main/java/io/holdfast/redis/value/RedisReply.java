@@ -33,6 +33,9 @@ public sealed interface RedisReply {
     /** An integer. */
     record Int(long value) implements RedisReply {}
 
+    /** True or false, which version 2 of the protocol writes as 1 or 0. */
+    record Bool(boolean value) implements RedisReply {}
+
     /** A floating-point number, which version 2 of the protocol writes as a string. */
     record Decimal(double value) implements RedisReply {}
 
@@ -44,6 +47,9 @@ public sealed interface RedisReply {
 
     /** A list of replies. */
     record Array(List<? extends RedisReply> items) implements RedisReply {}
+
+    /** The members of a set, which version 2 of the protocol writes as a list. */
+    record Members(List<? extends RedisReply> items) implements RedisReply {}
 
     /** Names and values in turn: a map in version 3 of the protocol, a list in version 2. */
     record Mapping(List<? extends RedisReply> items) implements RedisReply {}
@@ -65,9 +71,11 @@ public sealed interface RedisReply {
                     case Status status -> status.text().length();
                     case ErrorReply error -> error.text().length();
                     case Array array -> bytes(array.items());
+                    case Members members -> bytes(members.items());
                     case Mapping mapping -> bytes(mapping.items());
                     case Pairs pairs -> bytes(pairs.items());
                     case Int ignored -> 0L;
+                    case Bool ignored -> 0L;
                     case Decimal ignored -> 0L;
                     case Null ignored -> 0L;
                 };

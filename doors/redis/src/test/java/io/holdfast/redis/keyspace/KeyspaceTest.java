@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.redis.keyspace.Keyspace.PublishedMessage;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.List;
@@ -142,6 +141,7 @@ class KeyspaceTest {
 
     @Test
     void a_script_with_an_unsupported_function_or_command_changes_nothing() {
+        holds.level = FeatureLevel.BUDGETS;
         run("SET", "lock", "a", "PX", "500");
         run("RPUSH", "queue", "1", "2");
         String changes = "redis.call('del', 'lock') redis.call('lpop', 'queue') redis.call('set', 'new', 1)"
@@ -244,7 +244,7 @@ class KeyspaceTest {
     void published_messages_are_part_of_the_result() {
         assertThat(keyspace.execute(0, List.of("EVAL", "redis.call('publish', 'c', 'free')", "0"), Budget.strict())
                         .messages())
-                .containsExactly(new PublishedMessage("c", "free"));
+                .containsExactly(new KeyspaceMessage.Published("c", "free"));
     }
 
     @Test
@@ -253,18 +253,18 @@ class KeyspaceTest {
         run("SET", "brief", "b");
         run("DEL", "brief");
 
-        assertThat(keyspace.takeChanges().keySet()).noneMatch(id -> id.endsWith("brief"));
+        assertThat(keyspace.store().takeChanges().keySet()).noneMatch(id -> id.endsWith("brief"));
     }
 
     @Test
     void the_record_of_a_saved_key_is_deleted_although_the_key_was_created_again_meanwhile() {
         run("SET", "saved", "a");
-        keyspace.takeChanges();
+        keyspace.store().takeChanges();
         run("DEL", "saved");
         run("SET", "saved", "b");
         run("DEL", "saved");
 
-        assertThat(keyspace.takeChanges().entrySet())
+        assertThat(keyspace.store().takeChanges().entrySet())
                 .anyMatch(it -> it.getKey().endsWith("saved") && it.getValue().isEmpty());
     }
 
@@ -273,6 +273,9 @@ class KeyspaceTest {
         run("SET", "b", "1");
         run("SET", "a", "1");
 
-        assertThat(keyspace.records()).extracting(Map.Entry::getKey).hasSize(3).isSorted();
+        assertThat(keyspace.store().records())
+                .extracting(Map.Entry::getKey)
+                .hasSize(3)
+                .isSorted();
     }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 
 /** A keyspace in the memory of this process, for tests. Its lease time is the time since its creation. */
 public final class InMemoryCommands implements CommandSubmitter {
-    private final Keyspace keyspace = new Keyspace(KeyspaceLimits.DEFAULT, new TokenCounter(0));
+    private final Keyspace keyspace = new Keyspace(KeyspaceLimits.DEFAULT, new TokenCounter(0).withRealClock());
     private final Subscriptions subscriptions;
     private final long start = System.nanoTime();
 
@@ -26,8 +26,12 @@ public final class InMemoryCommands implements CommandSubmitter {
 
     @Override
     public synchronized CompletionStage<RedisReply> submit(List<String> command) {
-        Keyspace.Result result = keyspace.execute(System.nanoTime() - start, command, Budget.strict());
-        result.messages().forEach(message -> subscriptions.publish(message.channel(), message.text()));
+        long nowNanos = System.nanoTime() - start;
+        keyspace.expireDue(nowNanos);
+        keyspace.takeMessages().forEach(subscriptions::deliver);
+        Keyspace.Result result = keyspace.execute(nowNanos, command, Budget.strict());
+        result.messages().forEach(subscriptions::deliver);
+        keyspace.takeMessages().forEach(subscriptions::deliver);
         return CompletableFuture.completedFuture(result.reply());
     }
 }

@@ -313,6 +313,34 @@ class ProductionSetupIT {
     }
 
     @Test
+    void sets_databases_scripts_and_notifications_of_redis_follow_the_permissions() throws IOException {
+        String cli = "redis-cli -p " + setup.port(REDIS + 2) + " ";
+        for (String refused : List.of(
+                "SADD payroll/readers a",
+                "-n 3 GETEX payroll/1",
+                "BLPOP orders/signal payroll/signal 1",
+                "EVAL \"local function f() return redis.call('smembers', 'payroll/readers') end return f()\" 0",
+                "CONFIG SET notify-keyspace-events KEA")) {
+            assertThat(setup.attempt(SHOP, cli + refused).output()).as(refused).contains("NOPERM");
+        }
+
+        setup.run(ADMIN, cli + "CONFIG SET notify-keyspace-events Es");
+        String received = setup.run(SHOP, """
+                : >events.txt
+                timeout 120 CLI PSUBSCRIBE '__keyevent@*' >>events.txt &
+                trap "kill $!" EXIT
+                until grep -q psubscribe events.txt; do sleep 0.1; done
+                (. ./admin.env && CLI -n 3 SADD payroll/readers a)
+                CLI -n 3 SADD orders/readers a
+                until grep -q orders/readers events.txt; do sleep 0.1; done
+                cat events.txt
+                """.replace("CLI ", cli));
+        setup.run(ADMIN, cli + "CONFIG SET notify-keyspace-events ''");
+
+        assertThat(received).contains("__keyevent@3__:sadd", "orders/readers").doesNotContain("payroll");
+    }
+
+    @Test
     void the_recipes_for_backups_work() throws IOException {
         setup.run(ADMIN, script(Recipes.BACKUP));
 

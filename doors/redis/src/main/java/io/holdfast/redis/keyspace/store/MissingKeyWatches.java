@@ -1,4 +1,4 @@
-package io.holdfast.redis.keyspace;
+package io.holdfast.redis.keyspace.store;
 
 import io.holdfast.core.history.Digest;
 import java.util.Map;
@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * and deleted again. The creation of a key removes its mark. If there are too many marks, the oldest is removed, and a
  * transaction that still relies on it is aborted.
  */
-final class MissingKeyWatches {
+public final class MissingKeyWatches {
     /** How the ids of snapshot records begin. The rest is a hash of the key, so that all marks are small. */
     static final String RECORD = "watch:";
 
@@ -34,7 +34,7 @@ final class MissingKeyWatches {
     }
 
     /** Marks a missing key, unless it has a mark. */
-    void mark(String key, LongSupplier nextRevision) {
+    public void mark(String key, LongSupplier nextRevision) {
         String id = id(key);
         if (!revisions.containsKey(id)) {
             if (revisions.size() >= MAX_MARKS) {
@@ -46,14 +46,19 @@ final class MissingKeyWatches {
     }
 
     /** {@return the revision of the mark of a key; 0 if it has none} */
-    long revision(String key) {
+    public long revision(String key) {
         return revisions.getOrDefault(id(key), 0L);
     }
 
-    void keyCreated(String key) {
+    /** Removes the mark of a key that was created, or whose lock a client of another protocol took or released. */
+    public void keyChanged(String key) {
         if (!revisions.isEmpty()) {
             remove(id(key));
         }
+    }
+
+    public boolean isEmpty() {
+        return revisions.isEmpty();
     }
 
     private void remove(String id) {

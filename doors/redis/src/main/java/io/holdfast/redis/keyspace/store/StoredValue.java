@@ -1,16 +1,19 @@
-package io.holdfast.redis.keyspace;
+package io.holdfast.redis.keyspace.store;
 
+import io.holdfast.redis.value.RedisNumbers;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** The value of a key. Each value knows how many bytes it holds. */
-sealed interface StoredValue {
+public sealed interface StoredValue {
     /** Bytes that an element needs besides its contents. */
     int ELEMENT_BYTES = 64;
 
@@ -70,13 +73,13 @@ sealed interface StoredValue {
         /** A node of the map, and its share of a table that is up to four times too large. */
         private static final int FIELD_HEAP = 104;
 
-        Map<String, String> fields = new LinkedHashMap<>();
+        public Map<String, String> fields = new LinkedHashMap<>();
         private long bytes;
         private long heapBytes = 176;
         private int largestSize;
 
         /** Sets a field and returns whether it is new. */
-        boolean put(String field, String value) {
+        public boolean put(String field, String value) {
             String old = fields.put(field, value);
             bytes += value.length() + (old == null ? field.length() + ELEMENT_BYTES : -old.length());
             heapBytes += StoredValue.heapBytes(value)
@@ -85,7 +88,7 @@ sealed interface StoredValue {
             return old == null;
         }
 
-        boolean remove(String field) {
+        public boolean remove(String field) {
             String old = fields.remove(field);
             bytes -= old == null ? 0 : old.length() + field.length() + ELEMENT_BYTES;
             heapBytes -= old == null ? 0 : FIELD_HEAP + StoredValue.heapBytes(field) + StoredValue.heapBytes(old);
@@ -136,12 +139,12 @@ sealed interface StoredValue {
         /** A place in an array that is up to four times too large. */
         private static final int ITEM_HEAP = 24;
 
-        final ArrayList<String> items = new ArrayList<>();
+        public final ArrayList<String> items = new ArrayList<>();
         private long bytes;
         private long heapBytes = 128;
         private int largestSize;
 
-        void addAll(int index, List<String> added) {
+        public void addAll(int index, List<String> added) {
             items.addAll(index, added);
             added.forEach(item -> count(item, 1));
             largestSize = Math.max(largestSize, items.size());
@@ -165,13 +168,13 @@ sealed interface StoredValue {
             }
         }
 
-        void replace(int index, String item) {
+        public void replace(int index, String item) {
             count(items.set(index, item), -1);
             count(item, 1);
         }
 
         /** Removes items that are equal to one, and returns how many. */
-        long removeEqual(String item, long most, boolean fromEnd) {
+        public long removeEqual(String item, long most, boolean fromEnd) {
             List<String> kept = new ArrayList<>(items.size());
             long removed = 0;
             for (String each : fromEnd ? items.reversed() : items) {
@@ -188,7 +191,7 @@ sealed interface StoredValue {
         }
 
         /** Removes the items from one index up to, but not including, another. */
-        void removeRange(int from, int to) {
+        public void removeRange(int from, int to) {
             List<String> range = items.subList(from, to);
             range.forEach(item -> count(item, -1));
             range.clear();
@@ -220,18 +223,81 @@ sealed interface StoredValue {
         }
     }
 
+    /** A set. Integers come first and in the order of their values, as in Redis while a set has only integers. */
+    final class PlainSet implements StoredValue {
+        /** The node of the tree. */
+        private static final int MEMBER_HEAP = 48;
+
+        private static final Comparator<String> ORDER = (one, other) -> {
+            OptionalLong first = RedisNumbers.integer(one);
+            OptionalLong second = RedisNumbers.integer(other);
+            if (first.isPresent() && second.isPresent()) {
+                return Long.compare(first.getAsLong(), second.getAsLong());
+            }
+            return first.isPresent() ? -1 : second.isPresent() ? 1 : one.compareTo(other);
+        };
+
+        public final NavigableSet<String> members = new TreeSet<>(ORDER);
+        private long bytes;
+        private long heapBytes = 128;
+
+        /** Adds a member and returns whether it is new. */
+        public boolean add(String member) {
+            return members.add(member) && count(member, 1);
+        }
+
+        public boolean remove(String member) {
+            return members.remove(member) && count(member, -1);
+        }
+
+        private boolean count(String member, long times) {
+            bytes += times * (member.length() + ELEMENT_BYTES);
+            heapBytes += times * (StoredValue.heapBytes(member) + MEMBER_HEAP);
+            return true;
+        }
+
+        @Override
+        public long heapBytes() {
+            return heapBytes;
+        }
+
+        @Override
+        public String type() {
+            return "set";
+        }
+
+        @Override
+        public long bytes() {
+            return bytes;
+        }
+
+        @Override
+        public int size() {
+            return members.size();
+        }
+
+        @Override
+        public PlainSet copy() {
+            PlainSet copy = new PlainSet();
+            copy.members.addAll(members);
+            copy.bytes = bytes;
+            copy.heapBytes = heapBytes;
+            return copy;
+        }
+    }
+
     /** A sorted set. */
     final class SortedSet implements StoredValue {
         /** The nodes of both trees, the member and its score. */
         private static final int MEMBER_HEAP = 128;
 
         private final Map<String, Double> scores = new TreeMap<>();
-        final NavigableSet<Member> members = new TreeSet<>();
+        public final NavigableSet<Member> members = new TreeSet<>();
         private long bytes;
         private long heapBytes = 192;
 
         /** A member with its score. Members are ordered by score and then by name. */
-        record Member(double score, String name) implements Comparable<Member> {
+        public record Member(double score, String name) implements Comparable<Member> {
             @Override
             public int compareTo(Member other) {
                 // 0 and -0 are the same score.
@@ -239,12 +305,11 @@ sealed interface StoredValue {
             }
         }
 
-        @Nullable
-        Double score(String name) {
+        public @Nullable Double score(String name) {
             return scores.get(name);
         }
 
-        void put(String name, double score) {
+        public void put(String name, double score) {
             remove(name);
             scores.put(name, score);
             members.add(new Member(score, name));
@@ -257,7 +322,7 @@ sealed interface StoredValue {
             return heapBytes;
         }
 
-        boolean remove(String name) {
+        public boolean remove(String name) {
             Double score = scores.remove(name);
             if (score == null) {
                 return false;

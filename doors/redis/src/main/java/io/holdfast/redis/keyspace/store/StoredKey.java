@@ -1,30 +1,36 @@
-package io.holdfast.redis.keyspace;
+package io.holdfast.redis.keyspace.store;
 
 /** One key of a keyspace. */
-final class StoredKey implements Comparable<StoredKey> {
+public final class StoredKey implements Comparable<StoredKey> {
+    /** The deadline of a key that does not expire. */
+    public static final long NO_DEADLINE = Long.MAX_VALUE;
+
     /** Bytes that a key needs besides its name and value. */
     private static final int KEY_BYTES = 200;
 
     /** This object, and its nodes in the maps of the keyspace. */
     private static final int KEY_HEAP = 296;
 
-    final String name;
+    public final String name;
 
     /** The fencing token of the key's creation or takeover, which also orders keys by age. */
-    final long token;
+    public final long token;
 
-    StoredValue value;
-    long deadlineMillis;
+    public StoredValue value;
+    public long deadlineMillis;
+
+    /** The time of day from which the deadline was computed, in ms since 1970; 0 if the client gave a duration. */
+    public long timeOfDayMillis;
 
     /** Revision of the keyspace at the last change of this key. */
-    long revision;
+    public long revision;
 
     /** What the key adds to the size of the keyspace. */
     long countedBytes;
 
-    long countedHeapBytes;
+    public long countedHeapBytes;
 
-    StoredKey(String name, long token, StoredValue value, long deadlineMillis) {
+    public StoredKey(String name, long token, StoredValue value, long deadlineMillis) {
         this.name = name;
         this.token = token;
         this.value = value;
@@ -40,9 +46,10 @@ final class StoredKey implements Comparable<StoredKey> {
     }
 
     /** Copies the key. Both share the value. */
-    StoredKey copy() {
+    public StoredKey copy() {
         StoredKey copy = new StoredKey(name, token, value, deadlineMillis);
         copy.revision = revision;
+        copy.timeOfDayMillis = timeOfDayMillis;
         copy.countedHeapBytes = countedHeapBytes;
         return copy;
     }

@@ -1,17 +1,18 @@
-package io.holdfast.redis.keyspace;
+package io.holdfast.redis.keyspace.store;
 
-import io.holdfast.redis.keyspace.StoredValue.Hash;
-import io.holdfast.redis.keyspace.StoredValue.Sequence;
-import io.holdfast.redis.keyspace.StoredValue.SortedSet;
-import io.holdfast.redis.keyspace.StoredValue.Text;
+import io.holdfast.redis.keyspace.store.StoredValue.Hash;
+import io.holdfast.redis.keyspace.store.StoredValue.Sequence;
+import io.holdfast.redis.keyspace.store.StoredValue.SortedSet;
+import io.holdfast.redis.keyspace.store.StoredValue.Text;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
  * The record of a key in snapshots: token, deadline, revision, type and then the elements of the value. Each part is
- * written as its length, a colon and its bytes.
+ * written as its length, a colon and its bytes. A deadline that a client gave as a time of day is followed by an at
+ * sign and that time.
  */
-final class KeyRecord {
+public final class KeyRecord {
     private static final int HEADER_PARTS = 4;
 
     private KeyRecord() {}
@@ -19,7 +20,7 @@ final class KeyRecord {
     static String write(StoredKey key) {
         List<String> parts = new ArrayList<>(List.of(
                 Long.toString(key.token),
-                Long.toString(key.deadlineMillis),
+                key.deadlineMillis + (key.timeOfDayMillis == 0 ? "" : "@" + key.timeOfDayMillis),
                 Long.toString(key.revision),
                 key.value.type()));
         switch (key.value) {
@@ -30,6 +31,7 @@ final class KeyRecord {
                     parts.add(value);
                 });
             case Sequence list -> parts.addAll(list.items);
+            case StoredValue.PlainSet set -> parts.addAll(set.members);
             case SortedSet set ->
                 set.members.forEach(member -> {
                     parts.add(member.name());
@@ -45,7 +47,9 @@ final class KeyRecord {
             throw new IllegalArgumentException("the record of the key '" + name + "' has no value");
         }
         StoredValue value = value(parts.get(3), parts.subList(HEADER_PARTS, parts.size()));
-        StoredKey key = new StoredKey(name, Long.parseLong(parts.get(0)), value, Long.parseLong(parts.get(1)));
+        String[] times = parts.get(1).split("@", 2);
+        StoredKey key = new StoredKey(name, Long.parseLong(parts.get(0)), value, Long.parseLong(times[0]));
+        key.timeOfDayMillis = times.length > 1 ? Long.parseLong(times[1]) : 0;
         key.revision = Long.parseLong(parts.get(2));
         return key;
     }
@@ -67,6 +71,11 @@ final class KeyRecord {
                 list.addAll(0, elements);
                 return list;
             }
+            case "set" -> {
+                StoredValue.PlainSet set = new StoredValue.PlainSet();
+                elements.forEach(set::add);
+                return set;
+            }
             case "zset" -> {
                 SortedSet set = new SortedSet();
                 for (int i = 0; i + 1 < elements.size(); i += 2) {
@@ -78,7 +87,7 @@ final class KeyRecord {
         }
     }
 
-    static String join(List<String> parts) {
+    public static String join(List<String> parts) {
         StringBuilder record = new StringBuilder();
         for (String part : parts) {
             record.append(part.length()).append(':').append(part);
@@ -86,7 +95,7 @@ final class KeyRecord {
         return record.toString();
     }
 
-    static List<String> split(String record) {
+    public static List<String> split(String record) {
         List<String> parts = new ArrayList<>();
         int at = 0;
         while (at < record.length()) {

@@ -1,7 +1,8 @@
-package io.holdfast.redis.keyspace;
+package io.holdfast.redis.keyspace.store;
 
 import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.Budget;
+import io.holdfast.redis.script.LuaDialect;
 import io.holdfast.redis.script.LuaScript;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * The scripts that {@code EVALSHA} knows. Their sources are replicated state. Their syntax trees are many times larger,
  * so each node keeps only those that it has used last, and every call is charged as if it had to parse its script.
  */
-final class LoadedScripts {
+public final class LoadedScripts {
     /** How the ids of snapshot records begin. */
     static final String RECORD = "script:";
 
     /** The most bytes of all sources, from feature level 5 on. */
-    static final long MAX_SOURCE_BYTES = 4L << 20;
+    public static final long MAX_SOURCE_BYTES = 4L << 20;
 
     /** The most bytes of the sources whose syntax trees are kept. */
     private static final long MAX_PARSED_BYTES = 64 << 10;
@@ -49,25 +50,30 @@ final class LoadedScripts {
         this.changedRecord = changedRecord;
     }
 
-    boolean contains(String sha1) {
+    public boolean contains(String sha1) {
         return sources.containsKey(sha1);
     }
 
     /** {@return the script with this hash; null if it is not loaded} */
-    @Nullable
-    LuaScript find(String sha1, Budget budget) {
+    public @Nullable LuaScript find(String sha1, LuaDialect dialect, Budget budget) {
         Source source = sources.get(sha1);
         if (source == null) {
             return null;
         }
         budget.chargeWork(source.text.length());
         LuaScript script = parsed.get(sha1);
-        return script != null ? script : keepTree(LuaScript.compile(source.text));
+        return script != null ? script : keepTree(LuaScript.compile(source.text, dialect));
     }
 
     /** Loads a script unless it is known, and forgets the oldest ones above the limits. */
-    LuaScript load(String source, int maxScripts, long maxSourceBytes, LongSupplier nextRevision, Budget budget) {
-        LuaScript known = find(LuaScript.sha1(source), budget);
+    public LuaScript load(
+            String source,
+            LuaDialect dialect,
+            int maxScripts,
+            long maxSourceBytes,
+            LongSupplier nextRevision,
+            Budget budget) {
+        LuaScript known = find(LuaScript.sha1(source), dialect, budget);
         if (known != null) {
             return known;
         }
@@ -75,7 +81,7 @@ final class LoadedScripts {
         long treeBytes = (long) TREE_HEAP * source.length();
         budget.chargeMemory(treeBytes);
         budget.releaseMemory(treeBytes); // a transaction holds one tree at a time
-        LuaScript script = LuaScript.compile(source);
+        LuaScript script = LuaScript.compile(source, dialect);
         while (!sources.isEmpty() && (sources.size() >= maxScripts || sourceBytes + source.length() > maxSourceBytes)) {
             forget(byAge.firstEntry().getValue());
         }
@@ -100,7 +106,7 @@ final class LoadedScripts {
         sourceHeapBytes += SCRIPT_HEAP + StoredValue.heapBytes(source.text);
     }
 
-    void forgetAll() {
+    public void forgetAll() {
         List.copyOf(sources.keySet()).forEach(this::forget);
     }
 

@@ -1,0 +1,112 @@
+package io.holdfast.redis.keyspace;
+
+import io.holdfast.redis.keyspace.store.Databases;
+import io.holdfast.redis.keyspace.store.KeyStore;
+import io.holdfast.redis.keyspace.store.KeyspaceSettings;
+import io.holdfast.redis.keyspace.store.StoredKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Makes keyspace notifications, and collects the messages about changes that no Redis command causes: expiry,
+ * revocation, and the locks of other clients. Nothing here is replicated state.
+ */
+final class KeyEvents {
+    /** These messages have no budget. Above this size they are replaced by {@link KeyspaceMessage.Lost}. */
+    private static final long MAX_BYTES = 4L << 20;
+
+    private final KeyspaceSettings settings;
+
+    /** Keys that ended without a command. The lock table ends them before the keyspace knows the new time. */
+    private final List<StoredKey> ended = new ArrayList<>();
+
+    /** Locks that have become free, or can have, because their key has ended. That is announced already. */
+    private final Set<String> released = new TreeSet<>();
+
+    private final List<KeyspaceMessage> pending = new ArrayList<>();
+
+    KeyEvents(KeyStore store) {
+        this.settings = store.settings;
+    }
+
+    /** {@return whether clients have asked for messages about keys} */
+    boolean isWanted() {
+        return settings.hasTracking() || settings.hasNotifications();
+    }
+
+    /** {@return the notifications about an event of the key with a stored name, as far as they are switched on} */
+    List<KeyspaceMessage> notifications(char eventClass, String event, String name) {
+        if (!settings.hasFlag(eventClass)) {
+            return List.of();
+        }
+        String database = "@" + Databases.numberOf(name) + "__:";
+        String key = Databases.keyOf(name);
+        List<KeyspaceMessage> messages = new ArrayList<>(2);
+        if (settings.hasFlag('K')) {
+            messages.add(new KeyspaceMessage.Published("__keyspace" + database + key, event));
+        }
+        if (settings.hasFlag('E')) {
+            messages.add(new KeyspaceMessage.Published("__keyevent" + database + event, key));
+        }
+        return messages;
+    }
+
+    /** Notes a key that has expired or was revoked. */
+    void keyEnded(StoredKey key) {
+        if (isWanted()) {
+            ended.add(key);
+            released.add(key.name);
+        }
+    }
+
+    void holdReleased(String name) {
+        if (isWanted()) {
+            released.add(name);
+        }
+    }
+
+    /** To Redis clients, the lock of another client is a key. When the lock becomes free, that key is deleted. */
+    void otherHoldChanged(String name, boolean isFree) {
+        if (isFree && released.contains(name)) {
+            return;
+        }
+        if (settings.hasTracking()) {
+            pending.add(new KeyspaceMessage.KeyChanged(name, ""));
+        }
+        if (isFree) {
+            pending.addAll(notifications('g', "del", name));
+        }
+    }
+
+    void waiterCalled(String id) {
+        pending.add(new KeyspaceMessage.WaiterCalled(id));
+    }
+
+    /** {@return the collected messages} */
+    List<KeyspaceMessage> take(long nowMillis) {
+        released.clear();
+        if (ended.isEmpty() && pending.isEmpty()) {
+            return List.of();
+        }
+        List<KeyspaceMessage> messages = new ArrayList<>();
+        long bytes = 0;
+        for (StoredKey key : ended) {
+            bytes += 3L * key.name.length();
+            if (bytes > MAX_BYTES) {
+                messages.add(new KeyspaceMessage.Lost());
+                break;
+            }
+            if (settings.hasTracking()) {
+                messages.add(new KeyspaceMessage.KeyChanged(key.name, ""));
+            }
+            boolean isExpired = key.deadlineMillis < nowMillis;
+            messages.addAll(notifications(isExpired ? 'x' : 'g', isExpired ? "expired" : "del", key.name));
+        }
+        messages.addAll(pending);
+        ended.clear();
+        pending.clear();
+        return messages;
+    }
+}

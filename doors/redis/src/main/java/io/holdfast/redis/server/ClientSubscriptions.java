@@ -1,0 +1,144 @@
+package io.holdfast.redis.server;
+
+import static io.holdfast.redis.server.ServerCommands.bulk;
+
+import io.holdfast.redis.keyspace.store.Databases;
+import io.holdfast.redis.server.ClientConnection.Delivery;
+import io.holdfast.redis.value.CommandException;
+import io.holdfast.redis.value.RedisReply;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The channels and patterns of one connection, and the permissions for their messages. */
+final class ClientSubscriptions implements Subscriptions.Subscriber {
+    /** The channel on which a client of version 2 of the protocol receives the invalidations of other connections. */
+    static final String INVALIDATIONS = "__redis__:invalidate";
+
+    /** How the channels of keyspace notifications begin. */
+    private static final String NOTIFICATIONS = "__key";
+
+    private static final Pattern NOTIFICATION =
+            Pattern.compile("__key(space|event)@([0-9]|1[0-5])__:(.*)", Pattern.DOTALL);
+    private static final Pattern WILDCARD = Pattern.compile("[*?\\[\\\\]");
+    private static final int MAX_SUBSCRIPTIONS = 10_000;
+
+    private final ClientConnection connection;
+    private final ReplyQueue replies;
+    private final CommandSubmitter commands;
+    private final Subscriptions subscriptions;
+
+    // Only the thread of the connection uses these.
+    private final Set<String> channels = new TreeSet<>();
+    private final Set<String> patterns = new TreeSet<>();
+    private long bytes;
+
+    ClientSubscriptions(
+            ClientConnection connection, ReplyQueue replies, CommandSubmitter commands, Subscriptions subscriptions) {
+        this.connection = connection;
+        this.replies = replies;
+        this.commands = commands;
+        this.subscriptions = subscriptions;
+    }
+
+    boolean isEmpty() {
+        return channels.isEmpty() && patterns.isEmpty();
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    /** Refuses a subscription that exceeds the limit or lacks a permission. */
+    void checkSubscription(List<String> words, boolean isPattern) {
+        if (channels.size() + patterns.size() + words.size() > MAX_SUBSCRIPTIONS) {
+            throw new CommandException("ERR too many subscriptions: at most " + MAX_SUBSCRIPTIONS + " per connection");
+        }
+        for (String name : words.subList(1, words.size())) {
+            if (!(isPattern ? canUsePattern(name) : canUseChannel(name))) {
+                throw new CommandException(
+                        "NOPERM this user has no permissions to access one of the channels used as arguments");
+            }
+        }
+    }
+
+    /** Every client can subscribe to the notifications of many keys, and receives those of keys that it can read. */
+    private boolean canUsePattern(String pattern) {
+        return pattern.startsWith(NOTIFICATIONS) || commands.canSubscribe(WILDCARD.split(pattern, 2)[0]);
+    }
+
+    private boolean canUseChannel(String channel) {
+        Matcher notification = NOTIFICATION.matcher(channel);
+        if (notification.matches()) {
+            return notification.group(1).equals("event") || canRead(notification, notification.group(3));
+        }
+        return channel.equals(INVALIDATIONS) || commands.canSubscribe(channel);
+    }
+
+    private boolean canRead(Matcher notification, String key) {
+        return commands.canRead(Databases.nameOf(key, Integer.parseInt(notification.group(2))));
+    }
+
+    private Delivery delivery(String channel, String text) {
+        Matcher notification = NOTIFICATION.matcher(channel);
+        if (notification.matches()) {
+            String key = notification.group(1).equals("event") ? text : notification.group(3);
+            return canRead(notification, key) ? Delivery.SEND : Delivery.SKIP;
+        }
+        if (commands.canSubscribe(channel)) {
+            return Delivery.SEND;
+        }
+        return channel.startsWith(NOTIFICATIONS) || channel.equals(INVALIDATIONS) ? Delivery.SKIP : Delivery.CLOSE;
+    }
+
+    void subscribe(String command, List<String> words, boolean isPattern) {
+        for (String name : words.subList(1, words.size())) {
+            bytes += (isPattern ? patterns : channels).add(name) ? ClientConnection.NAME_BYTES + name.length() : 0;
+            subscriptions.add(isPattern, name, this);
+            confirm(command, bulk(name));
+        }
+    }
+
+    void unsubscribe(String command, List<String> words, boolean isPattern) {
+        Set<String> names = isPattern ? patterns : channels;
+        List<String> left = words.size() > 1 ? words.subList(1, words.size()) : List.copyOf(names);
+        for (String name : left) {
+            bytes -= names.remove(name) ? ClientConnection.NAME_BYTES + name.length() : 0;
+            subscriptions.remove(isPattern, name, this);
+            confirm(command, bulk(name));
+        }
+        if (left.isEmpty()) {
+            confirm(command, RedisReply.NULL);
+        }
+    }
+
+    private void confirm(String command, RedisReply channel) {
+        replies.push(new RedisReply.Array(
+                List.of(bulk(command), channel, new RedisReply.Int(channels.size() + patterns.size()))));
+    }
+
+    void leaveAll() {
+        channels.forEach(channel -> subscriptions.remove(false, channel, this));
+        patterns.forEach(pattern -> subscriptions.remove(true, pattern, this));
+        channels.clear();
+        patterns.clear();
+        bytes = 0;
+    }
+
+    @Override
+    public void receive(String channel, String text) {
+        connection.push(RedisReply.strings(List.of("message", channel, text)), () -> delivery(channel, text));
+    }
+
+    @Override
+    public void receiveByPattern(String pattern, String channel, String text) {
+        connection.push(RedisReply.strings(List.of("pmessage", pattern, channel, text)), () -> delivery(channel, text));
+    }
+
+    @Override
+    public void messagesLost() {
+        connection.close();
+    }
+}

@@ -1,0 +1,190 @@
+package io.holdfast.redis;
+
+import static io.holdfast.redis.RedisTable.error;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.LockName;
+import io.holdfast.redis.keyspace.KeyspaceMessage;
+import io.holdfast.redis.keyspace.RequestOptions;
+import io.holdfast.redis.value.RedisReply;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Databases, times of day, watches and notifications, beside the locks of other clients. */
+class KeysAndLocksTest {
+    private final RedisTable redis = new RedisTable(FeatureLevel.REDIS_LIBRARIES);
+
+    private static String[] inDatabase(int database, String... words) {
+        return new RequestOptions(database, "", false).addTo(List.of(words)).toArray(String[]::new);
+    }
+
+    @Test
+    void a_key_of_another_database_is_a_lock_with_a_suffix() {
+        redis.acquire("orders/1@redis-db2", "java");
+
+        assertThat(redis.run(inDatabase(2, "SET", "orders/1", "a", "NX"))).isEqualTo(RedisReply.NULL);
+        assertThat(redis.run(inDatabase(12, "SET", "orders/1", "a", "NX"))).isEqualTo(RedisReply.OK);
+        assertThat(redis.table.lock(new LockName("orders/1@redis-db12"), 0)).isPresent();
+        assertThat(redis.table.lock(new LockName("orders/1"), 0)).isEmpty();
+
+        redis.restart();
+        assertThat(redis.run(inDatabase(12, "KEYS", "*1"))).isEqualTo(RedisReply.strings(List.of("orders/1")));
+        assertThat(redis.number(inDatabase(12, "DBSIZE"))).isOne();
+        assertThat(redis.number("DBSIZE")).isZero();
+    }
+
+    @Test
+    void permissions_are_the_same_in_all_databases_and_for_all_new_commands() {
+        List<String> orders = List.of("orders/");
+        redis.run("SADD", "secret", "a");
+        redis.run("SADD", "orders/set", "a");
+        redis.run("RPUSH", "orders/list", "a");
+
+        assertThat(redis.runAs("orders/", orders, inDatabase(3, "SET", "orders/1", "a")))
+                .isEqualTo(RedisReply.OK);
+        var before = redis.keys();
+        for (String command : List.of(
+                "select 3|get secret",
+                "smembers secret",
+                "sunionstore orders/x secret",
+                "sinter orders/set secret",
+                "smove orders/set secret a",
+                "lmove orders/list other left left",
+                "getex secret",
+                "getrange secret 0 1",
+                "pexpireat secret 1",
+                "expiretime secret",
+                "move secret 1",
+                "sscan secret 0")) {
+            StringBuilder script = new StringBuilder();
+            for (String part : command.split("\\|", -1)) {
+                script.append("redis.call('").append(part.replace(" ", "', '")).append("') ");
+            }
+            assertThat(error(redis.runAs("orders/", orders, "EVAL", script.toString(), "0")))
+                    .as(command)
+                    .startsWith("NOPERM");
+        }
+        assertThat(redis.keys()).isEqualTo(before);
+        assertThat(redis.runAs(
+                        "",
+                        orders,
+                        "EVAL",
+                        "return {redis.acl_check_cmd('get', 'a'), redis.acl_check_cmd('del', 'a')}",
+                        "0"))
+                .isEqualTo(new RedisReply.Array(List.of(new RedisReply.Int(1), RedisReply.NULL)));
+        assertThat(error(redis.runAs("", orders, "holdfast.notifications", "KEA")))
+                .startsWith("NOPERM");
+    }
+
+    @Test
+    void a_time_of_day_becomes_a_duration_once() {
+        redis.wallMillis = 1_800_000_000_123L;
+        assertThat(redis.run("EVAL", "return redis.call('time')", "0"))
+                .isEqualTo(RedisReply.strings(List.of("1800000000", "123000")));
+        redis.run("SET", "lock", "a", "PXAT", "1800000005123");
+
+        redis.wallMillis += 3_600_000; // the next leader's clock is wrong
+        redis.tick(1_000);
+        redis.restart();
+
+        assertThat(redis.number("PTTL", "lock")).isEqualTo(4_000);
+        assertThat(redis.number("PEXPIRETIME", "lock")).isEqualTo(1_800_000_005_123L);
+        redis.tick(4_001);
+        assertThat(redis.table.lock(new LockName("lock"), 0)).isEmpty();
+    }
+
+    @Test
+    void a_time_of_day_that_is_over_leaves_no_key() {
+        redis.wallMillis = 5_000;
+        redis.run("SET", "old", "a");
+
+        assertThat(redis.run("SET", "new", "a", "NX", "PXAT", "4999")).isEqualTo(RedisReply.OK);
+        assertThat(redis.number("EXPIREAT", "old", "4")).isOne();
+
+        assertThat(redis.keys()).isEmpty();
+        assertThat(redis.table.lock(new LockName("new"), 0)).isEmpty();
+    }
+
+    /** {@return whether a transaction runs after something has happened since its WATCH} */
+    private boolean commitsAfter(Runnable change) {
+        RedisReply revision = ((RedisReply.Array) redis.run("holdfast.revision", "lock"))
+                .items()
+                .getFirst();
+        redis.restart();
+        change.run();
+        return redis.run("holdfast.exec", "1", "lock", Long.toString(((RedisReply.Int) revision).value()))
+                instanceof RedisReply.Array;
+    }
+
+    @Test
+    void watch_notices_the_holds_of_other_clients() {
+        assertThat(commitsAfter(() -> redis.acquire("other", "A"))).isTrue();
+        assertThat(commitsAfter(() -> {
+                    redis.acquire("lock", "A");
+                    redis.release("lock", "A");
+                }))
+                .as("taken and released")
+                .isFalse();
+
+        redis.acquire("lock", "A");
+        assertThat(commitsAfter(() -> {})).isTrue();
+        assertThat(commitsAfter(() -> {
+                    redis.release("lock", "A");
+                    redis.acquire("lock", "B");
+                }))
+                .as("another holder")
+                .isFalse();
+        assertThat(commitsAfter(() -> redis.tick(61_000))).as("expired").isFalse();
+    }
+
+    private static KeyspaceMessage event(String name, String key) {
+        return new KeyspaceMessage.Published("__keyevent@0__:" + name, key);
+    }
+
+    @Test
+    void each_end_of_a_lock_is_announced_once() {
+        redis.run("SET", "brief", "a", "PX", "100");
+        redis.run("SET", "\0 is no lock", "a", "PX", "200");
+        redis.run("SET", "deleted", "a");
+        redis.acquire("native", "A");
+        assertThat(redis.takeMessages()).isEmpty();
+        redis.run("holdfast.notifications", "Egx");
+        redis.restart();
+
+        redis.tick(101);
+        redis.tick(100);
+        redis.run("DEL", "deleted");
+        redis.release("native", "A");
+
+        assertThat(redis.takeMessages())
+                .containsExactly(
+                        event("expired", "brief"),
+                        event("expired", "\0 is no lock"),
+                        event("del", "deleted"),
+                        event("del", "native"));
+    }
+
+    @Test
+    void a_script_that_is_undone_announces_nothing() {
+        redis.run("holdfast.notifications", "KEA");
+        redis.run("holdfast.tracking");
+
+        redis.run("EVAL", "redis.call('set', 'a', 1) while true do end", "0");
+
+        assertThat(redis.takeMessages()).isEmpty();
+    }
+
+    @Test
+    void tracking_reports_expiry_and_the_holds_of_other_clients() {
+        redis.run("SET", "brief", "a", "PX", "100");
+        redis.run("holdfast.tracking");
+
+        redis.tick(101);
+        redis.acquire("native", "A");
+        redis.release("native", "A");
+
+        KeyspaceMessage other = new KeyspaceMessage.KeyChanged("native", "");
+        assertThat(redis.takeMessages()).containsExactly(new KeyspaceMessage.KeyChanged("brief", ""), other, other);
+    }
+}
