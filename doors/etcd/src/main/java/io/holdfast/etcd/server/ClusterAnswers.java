@@ -13,6 +13,7 @@ import io.holdfast.etcd.v1.ResponseHeader;
 import io.holdfast.etcd.v1.StatusResponse;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.concurrent.atomic.LongAccumulator;
 
 /** Describes the cluster in the terms of etcd, from what this node knows. Thread safe. */
 final class ClusterAnswers {
@@ -22,6 +23,9 @@ final class ClusterAnswers {
     static final String CLUSTER_VERSION = "3.5.0";
 
     private final DoorContext node;
+
+    /** The newest revision in a response of this node. A follower can answer before it has applied that revision. */
+    private final LongAccumulator answered = new LongAccumulator(Math::max, 0);
 
     ClusterAnswers(DoorContext node) {
         this.node = node;
@@ -34,7 +38,9 @@ final class ClusterAnswers {
         return (new Digest().add(name).value() >>> 1) | 1;
     }
 
+    /** Creates the header of a response, and notes its revision. */
     ResponseHeader header(long revision) {
+        answered.accumulate(revision);
         DoorCluster cluster = node.cluster();
         return ResponseHeader.newBuilder()
                 .setClusterId(id(cluster.name()))
@@ -44,9 +50,10 @@ final class ClusterAnswers {
                 .build();
     }
 
-    /** {@return the newest revision that this node has applied} */
+    /** {@return the newest revision that this node has applied, or has shown to a client} */
     long localRevision() {
-        return node.readHere(keyspace -> ((EtcdKeyspace) keyspace).revision());
+        long applied = node.readHere(keyspace -> ((EtcdKeyspace) keyspace).revision());
+        return Math.max(applied, answered.get());
     }
 
     void status(EtcdCall call) {

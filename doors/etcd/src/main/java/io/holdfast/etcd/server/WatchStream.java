@@ -42,7 +42,7 @@ final class WatchStream implements EtcdCall.Handler {
     private final Set<Long> reporting = new LinkedHashSet<>();
 
     /** Requests are answered in their order, so those behind a command wait here. */
-    private final Deque<WatchRequest> waiting = new ArrayDeque<>();
+    private final Deque<Arrived> waiting = new ArrayDeque<>();
 
     private boolean isBusy;
     private boolean hasProgressTimer;
@@ -50,6 +50,12 @@ final class WatchStream implements EtcdCall.Handler {
 
     /** The revision that the next answer to a progress request must reach; 0 if none is due. */
     private long progressWanted;
+
+    /**
+     * A request, and the revision of this node when it arrived. A watch without a start revision begins after that one,
+     * because many programs start a watch and then write without waiting for its confirmation.
+     */
+    private record Arrived(WatchRequest request, long revision) {}
 
     WatchStream(EtcdCall call) {
         this.call = call;
@@ -59,7 +65,8 @@ final class WatchStream implements EtcdCall.Handler {
     @Override
     public void onRequest(Message request) {
         call.count(EtcdCall.MESSAGE_BYTES + request.getSerializedSize());
-        waiting.add((WatchRequest) request);
+        waiting.add(
+                new Arrived((WatchRequest) request, call.connection().cluster().localRevision()));
         serveWaiting();
     }
 
@@ -70,10 +77,12 @@ final class WatchStream implements EtcdCall.Handler {
 
     private void serveWaiting() {
         while (!isBusy && !waiting.isEmpty() && !call.isClosed()) {
-            WatchRequest request = waiting.remove();
+            Arrived next = waiting.remove();
+            WatchRequest request = next.request();
             call.count(-(EtcdCall.MESSAGE_BYTES + request.getSerializedSize()));
             switch (request.getRequestCase()) {
-                case CREATE_REQUEST -> askLeader(now -> create(request.getCreateRequest(), now));
+                case CREATE_REQUEST ->
+                    askLeader(now -> create(request.getCreateRequest(), next.revision(), now.getCompacted()));
                 case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId(), WatchResponse.newBuilder());
                 case PROGRESS_REQUEST -> askLeader(now -> wantProgress(now.getCurrent()));
                 case REQUEST_NOT_SET -> {} // etcd ignores it too
@@ -81,7 +90,7 @@ final class WatchStream implements EtcdCall.Handler {
         }
     }
 
-    /** This node can be behind. A watch from "now" must not show a change that its client has already seen answered. */
+    /** This node can be behind, so the leader tells how far the history goes. The limit of requests applies, too. */
     private void askLeader(Consumer<RevisionsRecord> then) {
         isBusy = true;
         call.submit(
@@ -93,22 +102,20 @@ final class WatchStream implements EtcdCall.Handler {
                 }));
     }
 
-    private void create(WatchCreateRequest request, RevisionsRecord now) {
+    private void create(WatchCreateRequest request, long revision, long compacted) {
         KeyRange range = KeyRange.of(
                 request.getKey().isEmpty() ? KeyRange.bytes("\0") : request.getKey(), request.getRangeEnd());
         WatchResponse.Builder created = WatchResponse.newBuilder().setCreated(true);
         String refusal = refusal(range, request.getWatchId());
         if (!refusal.isEmpty()) {
-            send(
-                    now.getCurrent(),
-                    created.setWatchId(NO_WATCH).setCanceled(true).setCancelReason(refusal));
+            send(revision, created.setWatchId(NO_WATCH).setCanceled(true).setCancelReason(refusal));
             return;
         }
         long id = request.getWatchId() != 0 ? request.getWatchId() : unusedId();
-        send(now.getCurrent(), created.setWatchId(id));
-        long from = request.getStartRevision() != 0 ? request.getStartRevision() : now.getCurrent() + 1;
-        if (from < Math.max(1, now.getCompacted())) {
-            send(now.getCurrent(), compacted(Math.max(1, now.getCompacted())).setWatchId(id));
+        send(revision, created.setWatchId(id));
+        long from = request.getStartRevision() != 0 ? request.getStartRevision() : revision + 1;
+        if (request.getStartRevision() != 0 && from < Math.max(1, compacted)) {
+            send(revision, compacted(Math.max(1, compacted)).setWatchId(id));
         } else if (!call.isClosed()) {
             start(id, range, from, request);
         }

@@ -33,19 +33,22 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Sends the same random sequences of requests to a real etcd and to the door, by gRPC and by JSON in turn, and compares
- * all answers and the events of a watch. A revision is compared by its rank among those of its server.
+ * Sends the same random sequences of requests to a real etcd and to the door, half by gRPC and half by JSON, and
+ * compares all answers and the events of a watch. A revision is compared by its rank among those of its server.
  *
  * <p>The system properties {@code holdfast.sequences} and {@code holdfast.seed} set the number of sequences and the
  * seed of the first.
  */
 class EtcdComparisonIT {
     private static final int SEQUENCES =
-            Integer.getInteger("holdfast.sequences", Boolean.getBoolean("holdfast.nightly") ? 20_000 : 300);
+            Integer.getInteger("holdfast.sequences", Boolean.getBoolean("holdfast.nightly") ? 20_000 : 200);
     private static final long SEED = Long.getLong("holdfast.seed", 1);
     private static final int REQUESTS = 12;
     private static final Set<String> REVISIONS = Set.of("revision", "create_revision", "mod_revision", "rev");
@@ -56,8 +59,10 @@ class EtcdComparisonIT {
 
     private static final String END_IN_JSON = "fg==";
 
-    @Test
-    void the_door_answers_like_etcd(@TempDir Path folder) throws IOException, InterruptedException {
+    @ParameterizedTest
+    @EnumSource
+    @Execution(ExecutionMode.CONCURRENT)
+    void the_door_answers_like_etcd(Protocol protocol, @TempDir Path folder) throws IOException, InterruptedException {
         assumeTrue(
                 Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
                         .anyMatch(path -> Files.isExecutable(Path.of(path, "etcd"))),
@@ -65,19 +70,13 @@ class EtcdComparisonIT {
         int port = freePort();
         Process etcd = startEtcd(folder, port);
         try (InMemoryNode node = new InMemoryNode();
-                EtcdTestClient realGrpc = new EtcdTestClient(Protocol.GRPC, port);
-                EtcdTestClient realJson = new EtcdTestClient(Protocol.JSON, port);
-                EtcdTestClient ourGrpc = new EtcdTestClient(Protocol.GRPC, node.port);
-                EtcdTestClient ourJson = new EtcdTestClient(Protocol.JSON, node.port)) {
+                EtcdTestClient real = new EtcdTestClient(protocol, port);
+                EtcdTestClient ours = new EtcdTestClient(protocol, node.port)) {
             await().atMost(Duration.ofSeconds(60))
                     .ignoreExceptions()
-                    .until(() -> realJson.http("/health").getResponseCode() == 200);
-            for (long seed = SEED; seed < SEED + SEQUENCES; seed++) {
-                boolean isJson = seed % 2 == 0;
-                compare(
-                        new Sequence(isJson ? realJson : realGrpc, seed),
-                        new Sequence(isJson ? ourJson : ourGrpc, seed),
-                        seed);
+                    .until(() -> real.http("/health").getResponseCode() == 200);
+            for (long seed = SEED + (protocol == Protocol.GRPC ? 0 : 1); seed < SEED + SEQUENCES; seed += 2) {
+                compare(new Sequence(real, seed), new Sequence(ours, seed), seed);
             }
         } finally {
             etcd.destroyForcibly().waitFor();

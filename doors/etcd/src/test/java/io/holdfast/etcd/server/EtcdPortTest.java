@@ -129,6 +129,21 @@ class EtcdPortTest {
     // ---- watches
 
     @Test
+    void a_watch_sees_a_write_that_is_executed_before_the_watch_is_confirmed() {
+        putDirectly("key", "earlier");
+        node.beforeCommand = () -> putDirectly("key", "meanwhile");
+
+        Responses watch = client.open("watch", watch("key", 0));
+
+        long created = revision(watch.next());
+        putDirectly("key", "later");
+        JsonObject first = watch.next();
+        assertThat(value(first.getAsJsonArray("events").get(0).getAsJsonObject()))
+                .isEqualTo("meanwhile");
+        assertThat(revision(first)).isGreaterThan(created);
+    }
+
+    @Test
     void a_watcher_that_does_not_read_holds_little_memory_and_then_gets_every_event() {
         Responses watch = client.open("watch", watch("key", 0));
         watch.next();

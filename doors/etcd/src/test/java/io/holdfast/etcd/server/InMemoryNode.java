@@ -55,6 +55,9 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     /** Whether the door hears nothing of new revisions, as on a node that is behind. */
     volatile boolean dropsMessages;
 
+    /** Runs before each command of a client, as if its entry came first in the log. */
+    volatile Runnable beforeCommand = () -> {};
+
     private final EventLoopGroup threads = new NioEventLoopGroup(1);
     private final OpenDoor door = new EtcdPort(this);
 
@@ -233,6 +236,7 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
 
         @Override
         public CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock) {
+            beforeCommand.run();
             CompletionStage<Bytes> reply = InMemoryNode.this.submit(command.apply(caller().orElseThrow()));
             return losesReplies ? CompletableFuture.failedFuture(new IllegalStateException("unknown")) : reply;
         }
