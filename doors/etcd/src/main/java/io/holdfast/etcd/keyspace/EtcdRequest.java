@@ -43,9 +43,14 @@ record EtcdRequest(EtcdState state, KeyWrites writes, KeyPermissions sender, Bud
         }
     }
 
-    /**
-     * Refuses to renew, revoke or attach to a lease of another client, or one with a key that the sender cannot change.
-     */
+    /** Refuses to attach a key to a lease of another client. Reads the other keys only if the lease has no owner. */
+    void requireAttach(LeaseRecord lease) {
+        if (lease.getOwner().isEmpty() || !sender.owns(lease)) {
+            requireUse(lease);
+        }
+    }
+
+    /** Refuses to renew or revoke a lease of another client, or one with a key that the sender cannot change. */
     void requireUse(LeaseRecord lease) {
         if (sender.canDoAll()) {
             return;

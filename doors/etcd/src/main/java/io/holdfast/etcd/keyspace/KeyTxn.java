@@ -149,7 +149,7 @@ final class KeyTxn {
             if (lease == null) {
                 throw EtcdError.LEASE_NOT_FOUND.exception();
             }
-            request.requireUse(lease);
+            request.requireAttach(lease);
         }
     }
 

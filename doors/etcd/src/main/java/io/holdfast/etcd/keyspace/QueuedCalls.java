@@ -52,7 +52,7 @@ final class QueuedCalls {
         String key = LockKeyNames.queueKey(lock, lease);
         StoredKeyValue before = request.find(key);
         if (before != null) {
-            request.requireUse(live);
+            request.requireAttach(live);
             requireQueueKey(key, before, lease);
         }
         if (before == null

@@ -62,7 +62,10 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
     private void closeIfIdle(Channel channel) {
         stopIdleTimeout();
         if (channel.isActive() && !isHttp2) {
-            idleTimeout = connection.thread().schedule(() -> channel.close(), IDLE_SECONDS, TimeUnit.SECONDS);
+            Runnable close = () -> {
+                var unused = channel.close();
+            };
+            idleTimeout = connection.thread().schedule(close, IDLE_SECONDS, TimeUnit.SECONDS);
         }
     }
 

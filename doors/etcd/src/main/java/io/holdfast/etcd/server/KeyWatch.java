@@ -14,7 +14,7 @@ import java.util.function.LongConsumer;
  * connection, except {@link #wake}.
  */
 final class KeyWatch {
-    private static final int BYTES = 512;
+    private static final long BYTES = 512;
 
     private final EtcdCall call;
     private final KeyWatches watches;

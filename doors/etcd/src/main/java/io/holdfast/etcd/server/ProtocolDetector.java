@@ -36,6 +36,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     /** Each waiting Lock call is a stream. */
     private static final int MAX_STREAMS = 10_000;
 
+    /** A client can keep a stream open after its call has ended. */
+    private static final int STREAM_BYTES = 1024;
+
     private static final int MAX_UNFLUSHED = 256;
 
     private final EtcdConnection connection;
@@ -95,6 +98,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                 new Http2MultiplexHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel stream) {
+                        connection.limits().add(STREAM_BYTES);
+                        var unused = stream.closeFuture()
+                                .addListener(closed -> connection.limits().add(-STREAM_BYTES));
                         stream.pipeline().addLast(new GrpcStream(connection));
                     }
                 }),

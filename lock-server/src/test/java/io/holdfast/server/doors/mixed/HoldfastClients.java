@@ -23,7 +23,7 @@ record HoldfastClients(SharedTable table, List<String> locks) implements Protoco
         LeaseOwner.OneShot owner = anyOwner(random);
         HoldMode mode = random.nextInt(3) == 0 ? HoldMode.SHARED : HoldMode.EXCLUSIVE;
         HoldTerms terms = new HoldTerms(mode, "", random.nextInt(3) == 0 ? 3 * SECOND : 0);
-        long waitNanos = random.nextInt(4) * 4 * SECOND;
+        long waitNanos = random.nextInt(4) * 4L * SECOND;
         List<HoldView> holders = table.holders(lock);
         Optional<HoldView> hold =
                 holders.isEmpty() ? Optional.empty() : Optional.of(holders.get(random.nextInt(holders.size())));

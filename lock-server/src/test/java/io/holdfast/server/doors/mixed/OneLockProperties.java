@@ -23,12 +23,12 @@ import net.jqwik.api.RandomDistribution;
 
 /**
  * One name is one lock: clients of all protocols use the same locks in random order, on the real lock table and the
- * real keyspaces. The system property {@code holdfast.histories} sets how many histories each try runs.
+ * real keyspaces. The system property {@code holdfast.variants} sets how many histories each try runs.
  */
 class OneLockProperties {
     private static final List<String> LOCKS = List.of("a", "b");
     private static final int HISTORIES =
-            Integer.getInteger("holdfast.histories", Boolean.getBoolean("holdfast.nightly") ? 50 : 1);
+            Integer.getInteger("holdfast.variants", Boolean.getBoolean("holdfast.nightly") ? 50 : 1);
 
     /** Each step is the seed of its choices, so that jqwik can shrink a history by leaving steps out. */
     @Provide
