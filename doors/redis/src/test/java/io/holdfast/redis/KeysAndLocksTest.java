@@ -8,7 +8,9 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.keyspace.RequestOptions;
 import io.holdfast.redis.value.RedisReply;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Databases, times of day, watches and notifications, beside the locks of other clients. */
@@ -163,6 +165,16 @@ class KeysAndLocksTest {
                         event("expired", "\0 is no lock"),
                         event("del", "deleted"),
                         event("del", "native"));
+    }
+
+    @Test
+    void notifications_count_for_the_output_of_their_command() {
+        redis.run("holdfast.notifications", "KEm");
+        redis.run("SET", "first", "a");
+        List<String> command = new ArrayList<>(List.of("EXISTS", "first"));
+        IntStream.range(0, 40_000).forEach(i -> command.add("k" + i));
+
+        assertThat(error(redis.run(command))).contains("its reply and messages have more than");
     }
 
     @Test

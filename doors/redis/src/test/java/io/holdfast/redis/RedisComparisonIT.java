@@ -36,8 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class RedisComparisonIT {
     private static final int COMMANDS = 20;
-    private static final int SEQUENCES = Integer.getInteger("redis.sequences", 500);
-    private static final long FIRST_SEED = Long.getLong("redis.seed", 1);
+    private final int sequences = Integer.getInteger("redis.sequences", 500);
+    private final long firstSeed = Long.getLong("redis.seed", 1);
 
     /** Remaining lifetimes differ by the time that the commands took. */
     private static final long TIME_TOLERANCE_MILLIS = 20_000;
@@ -63,7 +63,7 @@ class RedisComparisonIT {
             connection.call("CONFIG", "SET", "notify-keyspace-events", "KAn");
             listener.call("PSUBSCRIBE", "__keyspace@*");
             List<String> differences = new ArrayList<>();
-            for (long seed = FIRST_SEED; seed < FIRST_SEED + SEQUENCES && differences.size() < 10; seed++) {
+            for (long seed = firstSeed; seed < firstSeed + sequences && differences.size() < 10; seed++) {
                 RandomCommands random = new RandomCommands(seed, scripts).withLaterCommands();
                 List<List<String>> commands = new ArrayList<>();
                 while (commands.size() < COMMANDS) {
@@ -170,7 +170,7 @@ class RedisComparisonIT {
     @Test
     void generated_programs_get_the_same_results() throws Exception {
         assertSameResults(
-                LongStream.range(FIRST_SEED, FIRST_SEED + SEQUENCES).mapToObj(seed -> new RandomPrograms(seed).next()));
+                LongStream.range(firstSeed, firstSeed + sequences).mapToObj(seed -> new RandomPrograms(seed).next()));
     }
 
     /** Commands that a server answers without its keys, or that depend on the connection. */

@@ -51,6 +51,9 @@ public final class Keyspace {
     /** The units of work for changing a key, including its hold and its events. */
     private static final int WORK_PER_CHANGE = 100;
 
+    /** A command that changes a value without a copy cannot be undone. It has one key, and fewer messages than this. */
+    private static final int MESSAGES_OF_ONE_KEY = 16;
+
     /** The most bytes that one command of a lock's holder can take from the reserve of a full store. */
     private static final long MAX_HOLDER_GROWTH = 4 << 10;
 
@@ -679,7 +682,7 @@ public final class Keyspace {
     }
 
     private void send(KeyspaceMessage message) {
-        if (canBeUndone()) { // otherwise the command has a few messages for each of its arguments
+        if (canBeUndone() || messages.size() >= MESSAGES_OF_ONE_KEY) {
             budget.chargeScan(message.bytes());
             budget.chargeOutput(message.bytes());
         }

@@ -67,26 +67,23 @@ final class CjsonDecoder {
             throw call.error("JSON parser does not support UTF-16 or UTF-32");
         }
         decoder.advance();
-        Object result = decoder.readValue(1);
+        Object result = decoder.readValue();
         decoder.expect(Token.T_END, "the end");
         return result;
     }
 
     /** Reads the value that begins with the present token, and advances to the token after it. */
-    private Object readValue(int level) {
+    private Object readValue() {
         Object result = switch (token) {
             case T_STRING, T_NUMBER, T_BOOLEAN, T_NULL -> value;
-            case T_OBJ_BEGIN, T_ARR_BEGIN -> readTable(token == Token.T_OBJ_BEGIN, level);
+            case T_OBJ_BEGIN, T_ARR_BEGIN -> readTable(token == Token.T_OBJ_BEGIN);
             default -> throw unexpected("value");
         };
         advance();
         return result;
     }
 
-    private LuaTable readTable(boolean isObject, int level) {
-        if (level > CjsonEncoder.MAX_NESTING) {
-            throw call.error("Found too many nested data structures (" + level + ") at character " + at);
-        }
+    private LuaTable readTable(boolean isObject) {
         call.interpreter.enter(1);
         call.interpreter.allocate(2L * ScriptMeter.TABLE_BYTES);
         LuaTable table = new LuaTable();
@@ -99,7 +96,7 @@ final class CjsonDecoder {
             }
             call.interpreter.allocate((isObject ? ScriptMeter.FIELD_BYTES : 0) + 2L * ScriptMeter.VALUE_BYTES);
             Object key = isObject ? readKey() : (Object) (count + 1.0);
-            table.set(key, readValue(level + 1));
+            table.set(key, readValue());
         }
         call.interpreter.leave(1);
         return table;

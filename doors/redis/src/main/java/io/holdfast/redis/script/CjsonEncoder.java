@@ -7,9 +7,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements {@code cjson.encode}. The fields of an object come in the order in which the script has added them. */
 final class CjsonEncoder {
-    /** The most arrays and objects inside each other, as in Redis. */
-    static final int MAX_NESTING = 1_000;
-
     /** An array can have this length, or twice the number of its values. */
     private static final int MAX_SPARSE_LENGTH = 10;
 
@@ -23,11 +20,11 @@ final class CjsonEncoder {
 
     static String encode(LuaArguments call) {
         CjsonEncoder encoder = new CjsonEncoder(call);
-        encoder.write(call.value(0), 1);
+        encoder.write(call.value(0));
         return encoder.json.finish();
     }
 
-    private void write(@Nullable Object value, int level) {
+    private void write(@Nullable Object value) {
         if (value == null || value.equals(CjsonDecoder.NULL)) {
             json.append("null");
         } else if (value instanceof Boolean condition) {
@@ -37,7 +34,7 @@ final class CjsonEncoder {
         } else if (value instanceof String text) {
             writeString(text);
         } else if (value instanceof LuaTable table) {
-            writeTable(table, level);
+            writeTable(table);
         } else {
             throw refuse(value, "type not supported");
         }
@@ -50,10 +47,7 @@ final class CjsonEncoder {
         return call.interpreter.text(number, LuaInterpreter.DIGITS);
     }
 
-    private void writeTable(LuaTable table, int level) {
-        if (level > MAX_NESTING) {
-            throw call.error("Cannot serialise, excessive nesting (" + level + ")");
-        }
+    private void writeTable(LuaTable table) {
         call.interpreter.enter(1);
         List<Map.Entry<Object, Object>> entries = call.interpreter.entries(table);
         int length = arrayLength(table, entries);
@@ -63,7 +57,7 @@ final class CjsonEncoder {
             if (length == 0) {
                 writeKey(entries.get(i).getKey());
             }
-            write(length > 0 ? table.get(i + 1.0) : entries.get(i).getValue(), level + 1);
+            write(length > 0 ? table.get(i + 1.0) : entries.get(i).getValue());
         }
         json.append(length > 0 ? ']' : '}');
         call.interpreter.leave(1);

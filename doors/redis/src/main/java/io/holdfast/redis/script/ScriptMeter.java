@@ -19,9 +19,10 @@ class ScriptMeter {
 
     /**
      * The most statements, expressions, calls, items of a pattern and levels of JSON that are under way at once. Each
-     * takes some frames of the Java stack, and a stack overflow would not happen at the same point on every node.
+     * takes up to 700 bytes of the Java stack, which has 1 MiB. An overflow would not happen at the same point on every
+     * node.
      */
-    static final int MAX_DEPTH = 1_100;
+    static final int MAX_DEPTH = 600;
 
     /** Longest string that a script may make. */
     private static final int MAX_STRING = 1 << 20;
