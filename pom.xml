@@ -22,6 +22,7 @@
     <module>doors/api</module>
     <module>doors/redis</module>
     <module>doors/etcd</module>
+    <module>doors/zookeeper</module>
     <module>lock-server</module>
     <module>lock-client</module>
     <module>lock-testing</module>
@@ -195,6 +196,11 @@
       </dependency>
       <dependency>
         <groupId>io.holdfast</groupId>
+        <artifactId>zookeeper-door</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.holdfast</groupId>
         <artifactId>lock-server</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -306,6 +312,22 @@
         <groupId>commons-codec</groupId>
         <artifactId>commons-codec</artifactId>
         <version>1.21.0</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.zookeeper</groupId>
+        <artifactId>zookeeper</artifactId>
+        <version>${zookeeper.version}</version>
+        <exclusions>
+          <!-- It works with the Netty version of gRPC. -->
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>ch.qos.logback</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>commons-io</groupId>

@@ -56,6 +56,9 @@ bind:
   # For programs that use etcd for locks. Has the same encryption as the client port. See docs/etcd.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
   etcd: nowhere
+  # For programs that use ZooKeeper for locks. Has the same encryption as the client port. See docs/zookeeper.md.
+  # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
+  zookeeper: nowhere
   # The console for browsers, the HTTP API, and metrics and health over HTTP. Has the same encryption and permissions as
   # the client port. See docs/http.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
@@ -130,8 +133,8 @@ upgrade:
   # it, and older versions can no longer read the log. To be able to go back after an upgrade, set this to the present
   # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later. If you
   # copy this file, leave this key out: in a later version the number would hold the cluster back.
-  # Default: 7. Allowed: 1 to 7.
-  max-feature-level: 7
+  # Default: 8. Allowed: 1 to 8.
+  max-feature-level: 8
 
 grpc:
   # Maximum size of a request; a larger one is refused with REQUEST_TOO_LARGE.
@@ -265,3 +268,17 @@ etcd:
   # Maximum number of connections of etcd clients; more are closed at once.
   # Default: 10000. Allowed: 1 to 1000000.
   max-connections: 10000
+
+# Settings of the port for ZooKeeper clients (bind.zookeeper).
+zookeeper:
+  # The address of this node that ZooKeeper clients get when they ask for the nodes of the cluster. auto is
+  # bind.zookeeper, with the host of this member's client address in place of 0.0.0.0.
+  # Default: auto. Allowed: host:port, with a port of 1 to 65535, or auto.
+  advertise: auto
+  # Maximum number of connections of ZooKeeper clients; more are closed at once.
+  # Default: 10000. Allowed: 1 to 1000000.
+  max-connections: 10000
+  # Maximum size of a request or multi of a ZooKeeper client, and at most proposer.max-entry-bytes. Each one is written
+  # to the disks of all members, so large ones delay the locks of all clients.
+  # Default: 64KiB. Allowed: 1KiB to 1MiB.
+  max-request-bytes: 64KiB

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
         description = "Starts a cluster on this machine, for trials and tests.",
         footer = {
             "",
-            "The nodes are real processes on 127.0.0.1 and run until 'holdfast down'. Node i has port + i for clients, port + 10 + i for replication, port + 20 + i for Redis clients, port + 30 + i for browsers and HTTP clients, and port + 50 + i for etcd clients. If a port from port + 50 on is in use, the node starts without it. Each node has a folder in DIR with config.yaml, node.log and its data.",
+            "The nodes are real processes on 127.0.0.1 and run until 'holdfast down'. Node i has port + i for clients, port + 10 + i for replication, port + 20 + i for Redis clients, port + 30 + i for browsers and HTTP clients, port + 50 + i for etcd clients, and port + 60 + i for ZooKeeper clients. If a port from port + 50 on is in use, the node starts without it. Each node has a folder in DIR with config.yaml, node.log and its data.",
             "With --secure, DIR/app.env and DIR/admin.env contain the variables for clients, and metrics are on port + 40 + i. With -o json also: principals[] (name, permissions[], envFile, env).",
             "Exit code: 0 running, 2 bad input or a port in use, 3 no leader within --timeout, 70 a node failed.",
             "",

@@ -3,7 +3,7 @@ package io.holdfast.core.model;
 /** Feature levels. A cluster uses the commands of a level when all its nodes support that level. */
 public final class FeatureLevel {
     /** The highest feature level that this version supports. */
-    public static final int NEWEST = 7;
+    public static final int NEWEST = 8;
 
     /** From this feature level on, log entries and events contain the leader's wall time. */
     public static final int WALL_TIMES = 3;
@@ -40,6 +40,9 @@ public final class FeatureLevel {
 
     /** From this feature level on, the store contains the keys and leases of etcd clients. */
     public static final int ETCD = 7;
+
+    /** From this feature level on, the store contains the nodes and sessions of ZooKeeper clients. */
+    public static final int ZOOKEEPER = 8;
 
     private FeatureLevel() {}
 }

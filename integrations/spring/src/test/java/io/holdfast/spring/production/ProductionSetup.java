@@ -50,6 +50,7 @@ final class ProductionSetup implements AutoCloseable {
     static final int REDIS = 20;
     static final int HTTP = 30;
     static final int ETCD = 50;
+    static final int ZOOKEEPER = 60;
 
     /** A port that no node uses. */
     static final int SPARE = 45;
@@ -270,7 +271,7 @@ final class ProductionSetup implements AutoCloseable {
     private static int freePorts() {
         while (true) {
             int first = ThreadLocalRandom.current().nextInt(10_000, 11_900);
-            if (IntStream.rangeClosed(first, first + ETCD + 3).allMatch(ProductionSetup::isFree)) {
+            if (IntStream.rangeClosed(first, first + ZOOKEEPER + 3).allMatch(ProductionSetup::isFree)) {
                 return first;
             }
         }

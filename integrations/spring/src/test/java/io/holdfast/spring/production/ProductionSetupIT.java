@@ -11,8 +11,10 @@ import static io.holdfast.spring.production.ProductionSetup.SPARE;
 import static io.holdfast.spring.production.ProductionSetup.STRANGER;
 import static io.holdfast.spring.production.ProductionSetup.TIMEOUT;
 import static io.holdfast.spring.production.ProductionSetup.UP;
+import static io.holdfast.spring.production.ProductionSetup.ZOOKEEPER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.jepsen.process.JavaCommand;
@@ -34,6 +36,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import javax.tools.ToolProvider;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.framework.recipes.locks.InterProcessMutex;
+import org.apache.curator.retry.RetryNTimes;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.client.ZKClientConfig;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -338,6 +346,39 @@ class ProductionSetupIT {
         setup.run(ADMIN, cli + "CONFIG SET notify-keyspace-events ''");
 
         assertThat(received).contains("__keyevent@3__:sadd", "orders/readers").doesNotContain("payroll");
+    }
+
+    @Test
+    void curator_locks_with_the_settings_of_the_manual() throws Exception {
+        setup.run(SHOP, "cat tls/host-1.key tls/host-1.pem > tls/app-with-key.pem");
+        ZKClientConfig tls = new ZKClientConfig();
+        for (String line : page("docs/zookeeper.md").all("(?m)^(zookeeper\\.\\S+=\\S+)$")) {
+            String[] parts = line.split("=", 2);
+            tls.setProperty(
+                    parts[0],
+                    line.endsWith(".pem") ? folder.resolve("tls/" + parts[1]).toString() : parts[1]);
+        }
+        String credentials =
+                "shop:" + Files.readString(folder.resolve("shop-token")).strip();
+
+        try (CuratorFramework curator = CuratorFrameworkFactory.builder()
+                .connectString(setup.address(ZOOKEEPER + 1) + "," + setup.address(ZOOKEEPER + 2))
+                .zkClientConfig(tls)
+                .authorization("digest", credentials.getBytes(UTF_8))
+                .retryPolicy(new RetryNTimes(10, 1_000))
+                .build()) {
+            curator.start();
+            InterProcessMutex lock = new InterProcessMutex(curator, "/orders/curator");
+            lock.acquire();
+            long token = curator.checkExists()
+                    .forPath(lock.getParticipantNodes().iterator().next())
+                    .getMzxid();
+
+            assertThat(setup.run(SHOP, "curl -sS " + site(3) + "/v1/lock?name=orders/curator"))
+                    .contains("\"token\":\"" + token + "\"");
+            assertThatThrownBy(new InterProcessMutex(curator, "/payroll/1")::acquire)
+                    .isInstanceOf(KeeperException.NoAuthException.class);
+        }
     }
 
     @Test

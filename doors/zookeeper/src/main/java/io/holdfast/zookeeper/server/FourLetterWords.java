@@ -1,0 +1,50 @@
+package io.holdfast.zookeeper.server;
+
+import io.holdfast.door.DoorCluster;
+import io.holdfast.door.DoorContext;
+import io.holdfast.zookeeper.tree.TreeKeyspace;
+import java.util.Optional;
+
+/** Answers ZooKeeper's monitoring commands. They need no credentials, so they show only numbers. */
+final class FourLetterWords {
+    /** The version of ZooKeeper whose protocol the door speaks. Clients choose features by it. */
+    private static final String VERSION = "3.9.5-holdfast";
+
+    private FourLetterWords() {}
+
+    static String answer(String word, DoorContext node, int connections, int watches) {
+        return switch (word) {
+            case "ruok" -> "imok";
+            case "envi" -> "Environment:\nzookeeper.version=" + VERSION + "\n";
+            case "isro" -> node.cluster().isServing() ? "rw" : "null";
+            case "srvr", "stat", "mntr" ->
+                node.cluster().isServing()
+                        ? figures(word, node, connections, watches)
+                        : "This ZooKeeper instance is not currently serving requests\n";
+            default -> word + " is not supported; use ruok, srvr, stat, mntr, envi or isro\n";
+        };
+    }
+
+    private static String figures(String word, DoorContext node, int connections, int watches) {
+        DoorCluster cluster = node.cluster();
+        String mode = cluster.leaderId().equals(Optional.of(cluster.nodeId())) ? "leader" : "follower";
+        TreeKeyspace.Figures tree = node.readHere(keyspace -> ((TreeKeyspace) keyspace).figures());
+        if (word.equals("mntr")) {
+            return "zk_version\t" + VERSION
+                    + "\nzk_server_state\t" + mode
+                    + "\nzk_num_alive_connections\t" + connections
+                    + "\nzk_global_sessions\t" + tree.sessions()
+                    + "\nzk_znode_count\t" + tree.nodes()
+                    + "\nzk_watch_count\t" + watches
+                    + "\nzk_approximate_data_size\t" + tree.bytes()
+                    + "\nholdfast_gate_count\t" + tree.gates()
+                    + "\n";
+        }
+        return "Zookeeper version: " + VERSION
+                + "\nConnections: " + connections
+                + "\nZxid: 0x" + Long.toHexString(tree.zxid())
+                + "\nMode: " + mode
+                + "\nNode count: " + tree.nodes()
+                + "\n";
+    }
+}

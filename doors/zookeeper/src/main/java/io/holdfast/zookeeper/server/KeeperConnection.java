@@ -1,0 +1,180 @@
+package io.holdfast.zookeeper.server;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.holdfast.door.DoorClient;
+import io.holdfast.zookeeper.tree.SessionStep;
+import io.holdfast.zookeeper.tree.TreeCommand;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.TooLongFrameException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One connection: reads its frames, does its handshake, and closes it if it is silent. Only the thread of the
+ * connection uses it.
+ */
+final class KeeperConnection extends ChannelInboundHandlerAdapter {
+    static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final int MAX_HANDSHAKE_BYTES = 1_024;
+
+    /** ZooKeeper's limit. Clients restore their watches in frames of more than 128 KiB. */
+    private static final int MAX_FRAME_BYTES = (1 << 20) - 1;
+
+    private final KeeperConnections door;
+    private final Channel channel;
+    private final DoorClient client;
+    private final FrameInput input;
+    private final FrameOutput output;
+
+    private boolean hasFirstFrame;
+    private @Nullable SessionRequests requests;
+    private @Nullable Future<?> silenceCheck;
+
+    KeeperConnection(KeeperConnections door, Channel channel, DoorClient client, FrameOutput output) {
+        this.door = door;
+        this.channel = channel;
+        this.client = client;
+        this.input = new FrameInput(channel.alloc(), client.limits());
+        this.output = output;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        closeIfSilentFor(HANDSHAKE_TIMEOUT.toNanos());
+    }
+
+    private void closeIfSilentFor(long timeoutNanos) {
+        cancelSilenceCheck();
+        long leftNanos = timeoutNanos - output.nanosSinceRenewal();
+        if (leftNanos > 0) {
+            silenceCheck =
+                    channel.eventLoop().schedule(() -> closeIfSilentFor(timeoutNanos), leftNanos, TimeUnit.NANOSECONDS);
+        } else {
+            client.limits().tooSlow();
+            output.abort();
+        }
+    }
+
+    private void cancelSilenceCheck() {
+        if (silenceCheck != null) {
+            silenceCheck.cancel(false);
+        }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object bytes) {
+        input.add((ByteBuf) bytes);
+        readFrames();
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext context) {
+        output.later(this::readFrames);
+    }
+
+    private boolean canRead() {
+        return !output.isEnded() && channel.isWritable() && (requests == null ? !hasFirstFrame : requests.hasRoom());
+    }
+
+    private void readFrames() {
+        try {
+            while (canRead() && readFrame()) {
+                hasFirstFrame = true;
+            }
+        } catch (TooLongFrameException | IllegalArgumentException e) {
+            output.abort(); // no reply is possible without an xid; the session stays
+        }
+        input.compact();
+        // A connection that does not read would not notice that its client has left.
+        channel.config().setAutoRead(canRead() || input.size() < MAX_HANDSHAKE_BYTES);
+    }
+
+    private boolean readFrame() {
+        if (requests != null) {
+            Optional<String> frame = input.next(MAX_FRAME_BYTES);
+            frame.ifPresent(requests::receive);
+            return frame.isPresent();
+        }
+        Optional<String> word = input.word();
+        if (word.isPresent()) {
+            var unused = channel.writeAndFlush(Unpooled.copiedBuffer(door.answer(word.get()), ISO_8859_1))
+                    .addListener(ChannelFutureListener.CLOSE);
+            return true;
+        }
+        Optional<String> frame = input.next(MAX_HANDSHAKE_BYTES);
+        frame.map(ConnectRequest::read).ifPresent(this::startHandshake);
+        return frame.isPresent();
+    }
+
+    private void startHandshake(ConnectRequest request) {
+        if (!client.knowsPermissions()) {
+            output.abort(); // invariant I9; the client tries the next node
+            return;
+        }
+        long startNanos = door.nanoTime.getAsLong();
+        boolean isAdmitted = client.caller().isPresent();
+        SessionStep step = request.toStep(isAdmitted);
+        Consumer<SessionStep.Result> receiver = result -> output.later(() -> endHandshake(request, startNanos, result));
+        if (isAdmitted) {
+            var unused = client.submit(caller -> new TreeCommand.Steps(List.of(step)).encode(), false)
+                    .whenComplete((reply, unknown) -> receiver.accept(
+                            SessionBatches.results(reply).stream().findFirst().orElse(SessionStep.Result.REFUSED)));
+        } else {
+            door.batches.add(waitedMillis -> step, receiver);
+        }
+    }
+
+    private void endHandshake(ConnectRequest request, long startNanos, SessionStep.Result result) {
+        if (!channel.isActive()) {
+            return;
+        }
+        if (!result.isLive()) {
+            if (result.equals(SessionStep.Result.EXPIRED)) {
+                output.send(request.reply(result));
+            }
+            output.end();
+            return;
+        }
+        long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(result.timeoutMillis());
+        long nowNanos = door.nanoTime.getAsLong();
+        if (!request.isNewSession() && nowNanos - startNanos > timeoutNanos / 4) {
+            startHandshake(request); // the reply would promise more time than the session may have left
+            return;
+        }
+        // A new session holds nothing yet, and its first request renews it.
+        output.renewed(request.isNewSession() ? nowNanos : startNanos);
+        output.setTimeout(timeoutNanos);
+        output.send(request.reply(result));
+        requests = new SessionRequests(door, client, output, request, result.connection(), this::readFrames);
+        closeIfSilentFor(timeoutNanos);
+        readFrames();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        output.abort();
+        cancelSilenceCheck();
+        input.release();
+        if (requests != null) {
+            requests.close();
+        }
+    }
+
+    /** The connection has failed, or TLS has refused the client. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
+        output.abort();
+    }
+}

@@ -1,0 +1,350 @@
+package io.holdfast.zookeeper.server;
+
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.DoorCaller;
+import io.holdfast.door.DoorClient;
+import io.holdfast.zookeeper.protocol.JuteReader;
+import io.holdfast.zookeeper.protocol.JuteWriter;
+import io.holdfast.zookeeper.protocol.KeeperError;
+import io.holdfast.zookeeper.protocol.KeeperRequest;
+import io.holdfast.zookeeper.protocol.OpCode;
+import io.holdfast.zookeeper.protocol.ZnodePaths;
+import io.holdfast.zookeeper.tree.PathAccess;
+import io.holdfast.zookeeper.tree.SessionStep;
+import io.holdfast.zookeeper.tree.TreeCommand;
+import io.holdfast.zookeeper.tree.TreeReply;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Submits the requests of one connection after its handshake, and answers them in their order.
+ *
+ * <p>Each request except a ping is one numbered command, and the tree refuses a gap in the numbers. If a command is
+ * refused or its outcome is unknown, no later one has an effect, and the connection is closed. A request that concerns
+ * only the connection is sent as a ping, and handled at the place of that command in the log.
+ *
+ * <p>The thread of the connection calls its methods. Replies arrive on another thread.
+ */
+final class SessionRequests {
+    /** The connection stops reading at this many requests without a reply, or at this many bytes of them. */
+    static final int MAX_PENDING = 1_000;
+
+    private static final int MAX_PENDING_BYTES = 512 << 10;
+
+    /** What a request without a reply needs besides its bytes. */
+    private static final int PENDING_BYTES = 400;
+
+    /** What a command contains besides the request and the permissions. */
+    private static final int COMMAND_BYTES = 64;
+
+    private static final int PING_XID = -2;
+    private static final int MAX_AUDITED_CHARS = 256;
+    private static final String PING = new JuteWriter().addInt(OpCode.PING).toString();
+
+    private final KeeperConnections door;
+    private final DoorClient client;
+    private final FrameOutput output;
+    private final ConnectionWatches watches;
+    private final long session;
+    private final long connection;
+    private final Runnable readMore;
+
+    // Only the thread of the connection uses these.
+    private long submitted;
+    private int pings;
+    private boolean isRenewing;
+    private boolean hasLoggedIn;
+    private boolean canHoldLocks;
+    private @Nullable Sender sender;
+
+    /** No request is read before this many commands are answered. */
+    private long pausedUntil;
+
+    // Written with the lock for the log order.
+    private final AtomicLong answered = new AtomicLong();
+    private long firstFailed = Long.MAX_VALUE;
+    private volatile long lastZxid;
+
+    private final AtomicLong pendingBytes = new AtomicLong();
+    private final AtomicBoolean isReadingStopped = new AtomicBoolean();
+
+    private record Sender(DoorCaller caller, PathAccess access) {}
+
+    private record Pending(long number, int xid, KeeperRequest request, Sender sender, long arrivedNanos, int bytes) {}
+
+    /**
+     * Starts after a handshake.
+     *
+     * @param connection the number that the handshake has given to the connection
+     * @param readMore continues to read requests, if {@link #hasRoom} allows it
+     */
+    SessionRequests(
+            KeeperConnections door,
+            DoorClient client,
+            FrameOutput output,
+            ConnectRequest handshake,
+            long connection,
+            Runnable readMore) {
+        this.door = door;
+        this.client = client;
+        this.output = output;
+        this.watches = new ConnectionWatches(door.watches, output, client.limits());
+        this.session = handshake.session();
+        this.connection = connection;
+        this.readMore = readMore;
+        this.canHoldLocks = !handshake.isNewSession();
+        this.lastZxid = handshake.seenZxid();
+    }
+
+    /** {@return whether the next request can be read} If not, a later reply continues the reading. */
+    boolean hasRoom() {
+        isReadingStopped.set(true); // before the check, so that a reply that arrives now sees it
+        long pending = submitted - answered.get();
+        boolean hasRoom = submitted - pending >= pausedUntil
+                && pending + pings < MAX_PENDING
+                && pendingBytes.get() < MAX_PENDING_BYTES
+                && (pending == 0 || !client.limits().isScarce());
+        if (hasRoom) {
+            isReadingStopped.set(false);
+        }
+        return hasRoom;
+    }
+
+    /** Handles a frame. Throws {@link IllegalArgumentException} if it has no xid. */
+    void receive(String frame) {
+        JuteReader in = new JuteReader(frame);
+        int xid = in.readInt();
+        KeeperRequest request = KeeperRequest.read(in);
+        if (request instanceof KeeperRequest.Auth auth && !logIn(auth)) {
+            output.sendReply(xid, 0, KeeperError.AUTH_FAILED, "");
+            output.end();
+            return;
+        }
+        Sender from = currentSender();
+        if (from == null) {
+            refuseWithoutCredentials(xid, request);
+        } else if (request instanceof KeeperRequest.Ping) {
+            pings++;
+            renew();
+        } else if (!(request instanceof KeeperRequest.OnTree)) {
+            submit(xid, request, PING, from, frame.length());
+        } else if (frame.length() > door.maxRequestBytes
+                || frame.length() + from.access.size() + COMMAND_BYTES > door.node.maxCommandBytes()) {
+            client.limits().tooLarge();
+            submit(xid, new KeeperRequest.Invalid(KeeperError.BAD_ARGUMENTS), PING, from, 0);
+        } else {
+            submit(xid, request, frame.substring(Integer.BYTES), from, frame.length());
+        }
+    }
+
+    /** The credentials are {@code principal:token}. A cluster without access tokens accepts any, like ZooKeeper. */
+    private boolean logIn(KeeperRequest.Auth auth) {
+        String[] parts = ZnodePaths.toText(auth.credentials()).split(":", 2);
+        String user = parts.length == 2 ? parts[0] : "";
+        Optional<String> principal = Optional.of(user).filter(it -> !it.isEmpty() && !it.equals("default"));
+        if (auth.scheme().equals("digest") && (client.login(principal, parts[parts.length - 1]) || client.isOpen())) {
+            return true;
+        }
+        client.auditRefusal(
+                Optional.empty(), "auth", Map.of("scheme", shortened(auth.scheme()), "user", shortened(user)));
+        return false;
+    }
+
+    private static String shortened(String text) {
+        return text.substring(0, Math.min(text.length(), MAX_AUDITED_CHARS));
+    }
+
+    /** {@return the caller; null if it has no valid credentials, or may no longer read what it watches} */
+    private @Nullable Sender currentSender() {
+        DoorCaller caller = client.caller().orElse(null);
+        if (caller == null) {
+            return null;
+        }
+        if (sender == null || !sender.caller.equals(caller)) {
+            if (sender != null
+                    && sender.caller.name().equals(caller.name())
+                    && !caller.readable().containsAll(sender.caller.readable())) {
+                return null;
+            }
+            sender = new Sender(caller, accessOf(caller));
+        }
+        return sender;
+    }
+
+    private static PathAccess accessOf(DoorCaller caller) {
+        return new PathAccess(
+                ZnodePaths.toBytes(caller.name()),
+                ZnodePaths.toBytes(caller.principal()),
+                caller.isAdministrator(),
+                caller.isAdministrator() ? List.of() : toBytes(caller.readable()),
+                caller.isAdministrator() ? List.of() : toBytes(caller.writable()));
+    }
+
+    private static List<String> toBytes(List<String> prefixes) {
+        return prefixes.stream().map(ZnodePaths::toBytes).toList();
+    }
+
+    /** Such a request does not renew the session, so a client that can hold locks must not get a reply. */
+    private void refuseWithoutCredentials(int xid, KeeperRequest request) {
+        if (client.caller().isEmpty()) {
+            client.auditRefusal(Optional.empty(), action(request), details(request));
+        }
+        if (canHoldLocks || request instanceof KeeperRequest.Ping) {
+            output.end();
+        } else {
+            output.sendReply(xid, 0, KeeperError.NO_AUTH, "");
+        }
+    }
+
+    /** Renews the session together with others, and then answers the pings that have arrived until now. */
+    private void renew() {
+        if (isRenewing) {
+            return;
+        }
+        isRenewing = true;
+        int covered = pings;
+        long arrivedNanos = door.nanoTime.getAsLong();
+        door.batches.add(
+                waitedMillis -> new SessionStep.Renewal(session, connection, waitedMillis),
+                result -> output.later(() -> renewed(result, covered, arrivedNanos)));
+    }
+
+    private void renewed(SessionStep.Result result, int covered, long arrivedNanos) {
+        if (!result.isLive()) {
+            output.end();
+            return;
+        }
+        output.renewed(arrivedNanos);
+        for (int i = 0; i < covered; i++) {
+            output.sendReply(PING_XID, lastZxid, KeeperError.OK, "");
+        }
+        pings -= covered;
+        isRenewing = false;
+        if (pings > 0) {
+            renew();
+        }
+        readMore.run();
+    }
+
+    private void submit(int xid, KeeperRequest request, String stored, Sender from, int frameBytes) {
+        // The bytes exist as a frame, as a request and as a command.
+        Pending pending =
+                new Pending(submitted++, xid, request, from, door.nanoTime.getAsLong(), PENDING_BYTES + 3 * frameBytes);
+        pendingBytes.addAndGet(pending.bytes);
+        client.limits().add(pending.bytes);
+        canHoldLocks = true;
+        boolean isAuth = request instanceof KeeperRequest.Auth;
+        if (isAuth || request instanceof KeeperRequest.CloseSession) {
+            // A ping must not overtake the command that moves the session to this connection, or that ends it.
+            pausedUntil = submitted;
+        }
+        boolean keepsLocks = isAuth && !hasLoggedIn;
+        hasLoggedIn |= isAuth;
+        synchronized (door.logOrder) {
+            var unused = client.submit(caller -> encode(pending, caller, stored), keepsLocks)
+                    .whenComplete((reply, unknown) -> replied(pending, reply));
+        }
+    }
+
+    private Bytes encode(Pending pending, DoorCaller caller, String stored) {
+        PathAccess access = caller.equals(pending.sender.caller) ? pending.sender.access : accessOf(caller);
+        return new TreeCommand.OfSession(session, connection, pending.number, access, stored).encode();
+    }
+
+    /** Receives a reply in log order. A refusal, or null for an unknown outcome, can arrive before earlier replies. */
+    private void replied(Pending pending, @Nullable Bytes encoded) {
+        TreeReply reply = encoded == null ? TreeReply.REFUSED : TreeReply.decode(encoded);
+        if (reply.status() == TreeReply.Status.REFUSED) {
+            // This can be the thread that applies entries, for which the holder of the lock may be waiting.
+            output.later(() -> handle(pending, reply));
+        } else {
+            handle(pending, reply);
+        }
+    }
+
+    private void handle(Pending pending, TreeReply reply) {
+        synchronized (door.logOrder) {
+            boolean isNext = pending.number == answered.get();
+            if (reply.status() == TreeReply.Status.EXECUTED && isNext) {
+                output.renewed(pending.arrivedNanos);
+                answer(pending, reply);
+                answered.incrementAndGet();
+            } else {
+                firstFailed = Math.min(firstFailed, pending.number);
+                if (reply.status() == TreeReply.Status.OTHER_CALLER && isNext) {
+                    audit(pending, Map.of("message", "the session belongs to another principal"));
+                    output.sendReply(pending.xid, 0, KeeperError.AUTH_FAILED, "");
+                }
+            }
+            if (answered.get() == firstFailed) {
+                output.end();
+            }
+        }
+        pendingBytes.addAndGet(-pending.bytes);
+        client.limits().add(-pending.bytes);
+        if (isReadingStopped.getAndSet(false)) {
+            output.later(readMore);
+        }
+        if (output.isHeldBack() && !output.isEnded()) {
+            output.later(this::renew); // the command took long, and the client need not ping while it waits
+        }
+    }
+
+    private void answer(Pending pending, TreeReply reply) {
+        int error = reply.error();
+        String body = reply.body();
+        switch (pending.request) {
+            case KeeperRequest.Read it -> watches.afterRead(it, error);
+            case KeeperRequest.AddWatch it -> {
+                error = watches.add(it, pending.sender.access);
+                body = error == KeeperError.OK ? new JuteWriter().addInt(error).toString() : "";
+            }
+            case KeeperRequest.FindWatch it -> error = watches.find(it);
+            case KeeperRequest.SetWatches it -> watches.restore(it, pending.sender.access, door.node);
+            case KeeperRequest.Invalid it -> error = it.error();
+            default -> {}
+        }
+        if (reply.isDenied() || error == KeeperError.NO_AUTH) {
+            audit(pending, details(pending.request));
+        }
+        // A client restores its watches after its credentials. Until then, it has not seen later changes.
+        if (pending.request instanceof KeeperRequest.Auth) {
+            output.sendReply(pending.xid, 0, error, body);
+            return;
+        }
+        lastZxid = reply.zxid();
+        output.sendReply(pending.xid, reply.zxid(), error, body);
+        if (pending.request instanceof KeeperRequest.CloseSession) {
+            output.end();
+        }
+    }
+
+    private void audit(Pending pending, Map<String, String> details) {
+        client.auditRefusal(Optional.of(pending.sender.caller), action(pending.request), details);
+    }
+
+    private static String action(KeeperRequest request) {
+        return request.getClass().getSimpleName();
+    }
+
+    private static Map<String, String> details(KeeperRequest request) {
+        String path = switch (request) {
+            case KeeperRequest.Write it -> it.path();
+            case KeeperRequest.Read it -> it.path();
+            case KeeperRequest.AddWatch it -> it.path();
+            default -> "";
+        };
+        return path.isEmpty() ? Map.of() : Map.of("path", shortened(ZnodePaths.toText(path)));
+    }
+
+    /** Removes the watches. The session stays. */
+    void close() {
+        synchronized (door.logOrder) {
+            watches.close();
+        }
+    }
+}

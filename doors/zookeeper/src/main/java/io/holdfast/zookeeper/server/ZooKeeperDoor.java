@@ -1,0 +1,53 @@
+package io.holdfast.zookeeper.server;
+
+import io.holdfast.core.keyspace.KeyspaceType;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.DoorContext;
+import io.holdfast.door.DoorSetting;
+import io.holdfast.door.FrontDoor;
+import io.holdfast.door.OpenDoor;
+import io.holdfast.zookeeper.tree.TreeKeyspace;
+import io.holdfast.zookeeper.tree.TreeReply;
+import java.util.List;
+
+/** The front door for ZooKeeper clients. */
+public final class ZooKeeperDoor implements FrontDoor {
+    private static final DoorSetting<Long> MAX_REQUEST_BYTES =
+            new DoorSetting.Size("max-request-bytes", "64KiB", "1KiB", "1MiB", """
+            Maximum size of a request or multi of a ZooKeeper client, and at most proposer.max-entry-bytes. Each one is
+            written to the disks of all members, so large ones delay the locks of all clients.""");
+
+    /** Creates the door, which has no state of its own. */
+    public ZooKeeperDoor() {}
+
+    @Override
+    public KeyspaceType keyspace() {
+        return TreeKeyspace.TYPE;
+    }
+
+    @Override
+    public String protocol() {
+        return "ZooKeeper";
+    }
+
+    @Override
+    public int portOffset() {
+        return 60;
+    }
+
+    @Override
+    public List<DoorSetting<?>> settings() {
+        return List.of(MAX_REQUEST_BYTES);
+    }
+
+    /** Each refusal closes the connection. This is the one failure after which all clients try again. */
+    @Override
+    public Bytes refuse(Refusal refusal, String message) {
+        return TreeReply.REFUSED.encode();
+    }
+
+    @Override
+    public OpenDoor open(DoorContext node) {
+        return new KeeperConnections(node, node.get(MAX_REQUEST_BYTES).intValue(), System::nanoTime);
+    }
+}

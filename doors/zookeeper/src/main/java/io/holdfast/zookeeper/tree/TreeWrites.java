@@ -1,0 +1,358 @@
+package io.holdfast.zookeeper.tree;
+
+import static io.holdfast.zookeeper.tree.KeeperFailure.unless;
+
+import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.keyspace.KeyspaceLocks;
+import io.holdfast.core.keyspace.KeyspaceQueues;
+import io.holdfast.core.keyspace.OverBudgetException;
+import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.HoldMode;
+import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.LockName;
+import io.holdfast.door.OwnerPseudonyms;
+import io.holdfast.zookeeper.protocol.JuteWriter;
+import io.holdfast.zookeeper.protocol.KeeperError;
+import io.holdfast.zookeeper.protocol.KeeperRequest;
+import io.holdfast.zookeeper.protocol.OpCode;
+import io.holdfast.zookeeper.protocol.ZnodePaths;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Executes one request that changes the tree. It has all its effects or none. */
+final class TreeWrites {
+    /** The most ephemeral nodes of a session. This and the next limit bound the work at its end (invariant I8). */
+    static final int MAX_EPHEMERALS = 10_000;
+
+    /** The most bytes in the paths of a session's ephemeral nodes. */
+    static final int MAX_EPHEMERAL_PATH_BYTES = 2 << 20;
+
+    /** The work of creating, changing or deleting a node. */
+    static final int WORK_PER_NODE = 100;
+
+    /** The most nodes of one request in the lock table: a writer's, and those with which it also reads. */
+    private static final int MAX_NODES_PER_CLAIM = 8;
+
+    /** What a request needs in the lock table, apart from its name. */
+    private static final int REQUEST_BYTES = 500;
+
+    // The flags of a create.
+    private static final int EPHEMERAL = 1;
+    private static final int SEQUENTIAL = 2;
+    private static final int CONTAINER = 4;
+    private static final int LAST_WITH_TTL = 6;
+
+    private final ZnodeTree tree;
+    private final TreeSessions sessions;
+    private final KeyspaceLocks locks;
+    private final TreeUpdate update;
+    private final LockClaims claims;
+    private final TreeSession session;
+    private final PathAccess access;
+    private final Budget budget;
+    private final long bytesBefore;
+    private final long freeBytes;
+    private boolean isMulti;
+    private int failure = KeeperError.OK;
+
+    TreeWrites(
+            ZnodeTree tree,
+            TreeSessions sessions,
+            KeyspaceLocks locks,
+            TreeUpdate update,
+            TreeSession session,
+            PathAccess access,
+            Budget budget) {
+        this.tree = tree;
+        this.sessions = sessions;
+        this.locks = locks;
+        this.update = update;
+        this.claims = new LockClaims(tree, update, locks.queues());
+        this.session = session;
+        this.access = access;
+        this.budget = budget;
+        this.bytesBefore = tree.bytes();
+        this.freeBytes = locks.freeBytes();
+    }
+
+    /** {@return the body of the reply} Throws {@link KeeperFailure}, and the caller then undoes the update. */
+    String single(KeeperRequest.Write write) {
+        Znode node = execute(write);
+        claims.commitOnly(node);
+        return writeResult(write, node, new JuteWriter()).toString();
+    }
+
+    /** {@return the body of the reply, which has the result or the error of each part} */
+    String multi(List<KeeperRequest.Write> parts) {
+        isMulti = true;
+        List<Znode> nodes = new ArrayList<>();
+        try {
+            parts.forEach(part -> nodes.add(execute(part)));
+        } catch (KeeperFailure e) {
+            failure = e.error();
+        } catch (OverBudgetException e) {
+            failure = KeeperError.SYSTEM_ERROR;
+        }
+        JuteWriter out = new JuteWriter();
+        if (failure == KeeperError.OK) {
+            claims.commit(false);
+            for (int i = 0; i < parts.size(); i++) {
+                out.addInt(resultType(parts.get(i))).addBoolean(false).addInt(KeeperError.OK);
+                writeResult(parts.get(i), nodes.get(i), out);
+            }
+        } else {
+            update.rollBack();
+            for (int i = 0; i < parts.size(); i++) {
+                int error = i < nodes.size()
+                        ? KeeperError.OK
+                        : i == nodes.size() ? failure : KeeperError.RUNTIME_INCONSISTENCY;
+                out.addInt(OpCode.ERROR).addBoolean(false).addInt(error).addInt(error);
+            }
+        }
+        return out.addInt(OpCode.ERROR).addBoolean(true).addInt(-1).toString();
+    }
+
+    /** {@return the error of the part of the multi that has failed; 0 if none has} */
+    int failureOfMulti() {
+        return failure;
+    }
+
+    private static int resultType(KeeperRequest.Write write) {
+        return switch (write) {
+            case KeeperRequest.Create it -> it.opCode() == OpCode.CREATE ? OpCode.CREATE : OpCode.CREATE2;
+            case KeeperRequest.Delete it -> OpCode.DELETE;
+            case KeeperRequest.SetData it -> OpCode.SET_DATA;
+            case KeeperRequest.Check it -> OpCode.CHECK;
+        };
+    }
+
+    private JuteWriter writeResult(KeeperRequest.Write write, Znode node, JuteWriter out) {
+        return switch (resultType(write)) {
+            case OpCode.CREATE -> out.addString(node.path());
+            case OpCode.CREATE2 -> withGrant(node).writeStat(out.addString(node.path()));
+            case OpCode.SET_DATA -> withGrant(node).writeStat(out);
+            default -> out;
+        };
+    }
+
+    /** Adds the token, which a new node gets only after all parts of the request were executed. */
+    private Znode withGrant(Znode node) {
+        Znode now = node.claim() == null ? null : tree.get(node.path());
+        return now == null || now.claim() == null
+                ? node
+                : node.withToken(now.claim().token());
+    }
+
+    private Znode execute(KeeperRequest.Write write) {
+        budget.chargeWork(WORK_PER_NODE + write.path().length() / 8);
+        budget.chargeScan(2L * access.size());
+        long before = tree.bytes();
+        Znode node = switch (write) {
+            case KeeperRequest.Create it -> create(it);
+            case KeeperRequest.Delete it -> delete(it);
+            case KeeperRequest.SetData it -> setData(it);
+            case KeeperRequest.Check it -> {
+                unless(ZnodePaths.isValid(it.path()), KeeperError.BAD_ARGUMENTS);
+                unless(access.canRead(it.path()), KeeperError.NO_AUTH);
+                yield withVersion(it.path(), it.version());
+            }
+        };
+        if (tree.bytes() > before) {
+            checkFreeBytes();
+        }
+        return node;
+    }
+
+    private void checkFreeBytes() {
+        long growth = tree.bytes() - bytesBefore + (long) REQUEST_BYTES * claims.newRequests();
+        unless(growth <= freeBytes, KeeperError.SYSTEM_ERROR);
+    }
+
+    private Znode withVersion(String path, int version) {
+        Znode node = find(path);
+        unless(version == -1 || version == node.content().version(), KeeperError.BAD_VERSION);
+        return node;
+    }
+
+    private Znode find(String path) {
+        Znode node = tree.get(path);
+        if (node == null) {
+            throw new KeeperFailure(KeeperError.NO_NODE);
+        }
+        return node;
+    }
+
+    private static boolean hasParent(String path) {
+        return path.indexOf('/') >= 0 && path.indexOf('\0') < 0;
+    }
+
+    /** Nothing can be stored there, because ZooKeeper would take it for a quota or a configuration. */
+    private static boolean isSystem(String path) {
+        return path.equals(ZnodeTree.SYSTEM) || path.startsWith(ZnodeTree.SYSTEM + "/");
+    }
+
+    private Znode setData(KeeperRequest.SetData request) {
+        unless(ZnodePaths.isValid(request.path()), KeeperError.BAD_ARGUMENTS);
+        unless(access.canWrite(request.path()) && !isSystem(request.path()), KeeperError.NO_AUTH);
+        Znode node = withVersion(request.path(), request.version());
+        unless(node.kind() != Znode.Kind.GATE, KeeperError.NO_AUTH);
+        return update.setData(node, request.data());
+    }
+
+    private Znode delete(KeeperRequest.Delete request) {
+        String path = request.path();
+        unless(hasParent(path) && !path.equals(ZnodePaths.ROOT) && !isSystem(path), KeeperError.BAD_ARGUMENTS);
+        unless(access.canWrite(path), KeeperError.NO_AUTH);
+        Znode node = withVersion(path, request.version());
+        unless(node.children().count() == 0, KeeperError.NOT_EMPTY);
+        unless(node.kind() != Znode.Kind.GATE && !isOfOtherCaller(node), KeeperError.NO_AUTH);
+        claims.delete(node);
+        return node;
+    }
+
+    /** Deleting the ephemeral node of another principal would revoke its lock. */
+    private boolean isOfOtherCaller(Znode node) {
+        TreeSession owner = access.isAdministrator() ? null : sessions.get(node.session());
+        return owner != null && !owner.caller.equals(access.caller());
+    }
+
+    private Znode create(KeeperRequest.Create request) {
+        int flags = request.flags();
+        String prefix = request.path();
+        unless(flags >= 0 && flags <= LAST_WITH_TTL, KeeperError.BAD_ARGUMENTS);
+        unless(flags <= CONTAINER && request.opCode() != OpCode.CREATE_TTL, KeeperError.UNIMPLEMENTED);
+        unless(hasParent(prefix), KeeperError.BAD_ARGUMENTS);
+        unless(request.isOpenAcl(), KeeperError.INVALID_ACL);
+        boolean isEphemeral = (flags & EPHEMERAL) != 0;
+        boolean isSequential = (flags & SEQUENTIAL) != 0;
+        boolean isBare = !isEphemeral
+                && !isSequential
+                && (request.data() == null || request.data().isEmpty());
+        unless(access.canWrite(prefix) || (isBare && access.needsAsParent(prefix)), KeeperError.NO_AUTH);
+
+        Znode parent = find(ZnodePaths.parentOf(prefix));
+        String path =
+                isSequential ? LockNodeNames.numbered(prefix, parent.children().created()) : prefix;
+        checkNew(path);
+        unless(!isSystem(path), KeeperError.NO_AUTH);
+        unless(parent.canHaveChildren(), KeeperError.NO_CHILDREN_FOR_EPHEMERALS);
+        if (!isEphemeral) {
+            Znode.Kind kind = flags == CONTAINER ? Znode.Kind.CONTAINER : Znode.Kind.PERSISTENT;
+            return update.add(path, kind, 0, request.data(), null);
+        }
+        unless(
+                tree.ephemerals(session.id).size() < MAX_EPHEMERALS
+                        && tree.ephemeralPathBytes(session.id) + path.length() <= MAX_EPHEMERAL_PATH_BYTES,
+                KeeperError.SYSTEM_ERROR);
+        return isSequential
+                ? createWaiter(prefix, parent.children().created(), request.data())
+                : createHolder(path, request.data());
+    }
+
+    private void checkNew(String path) {
+        unless(ZnodePaths.isValid(path), KeeperError.BAD_ARGUMENTS);
+        unless(tree.get(path) == null, KeeperError.NODE_EXISTS);
+    }
+
+    private Znode addEphemeral(String path, @Nullable String data, Znode.@Nullable Claim claim) {
+        return update.add(path, Znode.Kind.EPHEMERAL, session.id, data, claim);
+    }
+
+    /** Creates an ephemeral sequential node, which is a place in the queue of a lock. */
+    private Znode createWaiter(String prefix, long number, @Nullable String data) {
+        String path = LockNodeNames.numbered(prefix, number);
+        String lockPath = LockNodeNames.lockPathOfSequential(prefix);
+        LockName lock = LockNodeNames.lockAt(lockPath).orElse(null);
+        if (lock == null) {
+            return addEphemeral(path, data, null);
+        }
+        unless(access.canWrite(lockPath), KeeperError.NO_AUTH);
+        HoldMode mode = LockNodeNames.isReader(prefix) ? HoldMode.SHARED : HoldMode.EXCLUSIVE;
+        // The lock table does not know the earlier parts of a multi yet. A needless gate is deleted at the grant.
+        Optional<KeyspaceQueues.Participant> ahead =
+                claims.newRequests() == 0 && locks.queues().isOpenTo(lock, mode) ? Optional.empty() : foreign(lock);
+        Znode.Claim claim = newClaim(lock, mode);
+        if (ahead.isPresent()) {
+            String gate = LockNodeNames.numbered(LockNodeNames.gatePrefix(prefix), number);
+            checkNew(gate);
+            addGate(gate, ahead.get(), claim);
+            path = LockNodeNames.numbered(prefix, number + 1);
+            checkNew(path);
+        }
+        return addEphemeral(path, data, claim);
+    }
+
+    /** Creates an ephemeral node that is not sequential. It holds the lock with its own name, and does not wait. */
+    private Znode createHolder(String path, @Nullable String data) {
+        Optional<Znode.Claim> joined = LockNodeNames.writerSuffixOf(path).flatMap(suffix -> ownWriter(path, suffix));
+        LockName lock = LockNodeNames.lockAt(path).orElse(null);
+        if (joined.isPresent() || lock == null) {
+            return addEphemeral(path, data, joined.orElse(null));
+        }
+        // All nodes that can request this lock are at or below the path, so the tree has none.
+        Optional<KeyspaceQueues.Participant> ahead = foreign(lock);
+        if (ahead.isEmpty()) {
+            return addEphemeral(path, data, newClaim(lock, HoldMode.EXCLUSIVE));
+        }
+        if (!isMulti) {
+            // The client will watch this node until it is deleted.
+            addGate(path, ahead.get(), null);
+            checkFreeBytes();
+            update.keep();
+        }
+        throw new KeeperFailure(KeeperError.NODE_EXISTS);
+    }
+
+    /** {@return the granted claim of the session's node beside a path, whose name has this end} */
+    private Optional<Znode.Claim> ownWriter(String path, String suffix) {
+        String start = path.substring(0, path.lastIndexOf('/') + 1);
+        for (String own : tree.ephemerals(session.id).tailSet(start)) {
+            budget.chargeWork(1 + own.length() / 64);
+            if (!own.startsWith(start)) {
+                break;
+            }
+            Znode.Claim claim = own.endsWith(suffix) && own.lastIndexOf('/') < start.length()
+                    ? tree.existing(own).claim()
+                    : null;
+            if (claim != null && claim.token() != 0) {
+                unless(tree.claimedBy(claim.owner()).size() < MAX_NODES_PER_CLAIM, KeeperError.SYSTEM_ERROR);
+                return Optional.of(claim);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Znode.Claim newClaim(LockName lock, HoldMode mode) {
+        String principal = ZnodePaths.toText(access.principal());
+        unless(
+                claims.newRequests() < Bounds.MAX_SET
+                        && locks.queues().refusal(lock, principal).isEmpty(),
+                KeeperError.SYSTEM_ERROR);
+        // One session can wait many times for one lock, so each node is an owner of its own.
+        String owner = TreeKeyspace.ID + ":0x" + Long.toHexString(session.id) + "-" + sessions.nextClaim(session);
+        Znode.Claim claim = new Znode.Claim(lock, new LeaseOwner.OneShot(owner), 0);
+        claims.request(claim, mode, principal);
+        return claim;
+    }
+
+    /** {@return the nearest waiter, lock-delay or holder of a lock that does not belong to this tree} */
+    private Optional<KeyspaceQueues.Participant> foreign(LockName lock) {
+        for (KeyspaceQueues.Participant participant : locks.queues().ahead(lock)) {
+            budget.chargeWork(2);
+            if (!participant.keyspace().equals(TreeKeyspace.ID)) {
+                return Optional.of(participant);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void addGate(String path, KeyspaceQueues.Participant ahead, Znode.@Nullable Claim claim) {
+        // The id of an owner can release its locks, and other principals can read the gate.
+        String owner = access.caller().isEmpty()
+                ? ahead.name()
+                : ahead.owner().map(OwnerPseudonyms::of).orElse(ahead.name());
+        var unused = update.add(path, Znode.Kind.GATE, 0, ZnodePaths.toBytes("holdfast:" + owner), claim);
+    }
+}

@@ -1,0 +1,209 @@
+package io.holdfast.zookeeper.server;
+
+import static io.holdfast.zookeeper.server.WireClient.creation;
+import static org.apache.zookeeper.CreateMode.CONTAINER;
+import static org.apache.zookeeper.CreateMode.EPHEMERAL;
+import static org.apache.zookeeper.CreateMode.PERSISTENT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.core.LockTable;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.zookeeper.ZooDefs.OpCode;
+import org.apache.zookeeper.proto.ConnectRequest;
+import org.apache.zookeeper.proto.ExistsRequest;
+import org.apache.zookeeper.proto.SetDataRequest;
+import org.apache.zookeeper.proto.SetWatches;
+import org.junit.jupiter.api.Test;
+
+/** Handshakes, expiry, and the order of commands and frames. */
+class KeeperSessionsTest {
+    private static final Duration TIMEOUT = Duration.ofMillis(WireClient.TIMEOUT_MILLIS);
+
+    private final MemoryNode node = new MemoryNode();
+    private final WireClient client = WireClient.of(node);
+
+    @Test
+    void a_session_expires_exactly_one_timeout_after_its_last_request_and_is_never_replaced() {
+        node.pass(Duration.ofSeconds(5));
+        client.create("/job", EPHEMERAL);
+        client.disconnect();
+
+        node.pass(TIMEOUT.minusNanos(1));
+        assertThat(node.holders("job")).hasSize(1);
+        assertThat(node.table.nextDeadlineNanos()).hasValue(node.table.clockNanos() + 1);
+        node.pass(Duration.ofNanos(1));
+
+        assertThat(node.holders("job")).isEmpty();
+        WireClient late = client.resume(node);
+        assertThat(late.session.getTimeOut()).isZero();
+        assertThat(late.session.getSessionId()).isZero();
+        assertThat(late.isOpen()).isFalse();
+    }
+
+    @Test
+    void a_wrong_password_neither_resumes_nor_disturbs_a_session() {
+        WireClient other = new WireClient(WireClient.wire(node));
+        other.sendHandshake(client.session.getSessionId(), new byte[16], 0);
+
+        assertThat(other.receiveHandshake()).isFalse();
+        assertThat(client.tryCreate("/a", PERSISTENT)).isZero();
+    }
+
+    @Test
+    void an_old_client_gets_no_read_only_flag() throws Exception {
+        byte[] frame = WireClient.frame(new ConnectRequest(0, 0, 1, 0, new byte[16], false));
+        frame[3]--;
+        WireClient.Wire wire = WireClient.wire(node);
+        wire.write(Arrays.copyOf(frame, frame.length - 1));
+
+        assertThat(wire.read()).hasSize(36).startsWith(0, 0, 0, 0, 0, 0, 4_000 >> 8, 4_000 & 0xFF);
+    }
+
+    @Test
+    void a_late_command_of_an_old_connection_has_no_effect() {
+        node.isStopped = true;
+        client.send(OpCode.create, creation("/late", EPHEMERAL));
+        MemoryNode.Submitted late = node.log.remove();
+        node.isStopped = false;
+        WireClient moved = client.resume(node);
+
+        node.apply(late);
+
+        assertThat(moved.watch("/late")).isFalse();
+        assertThat(client.receive()).isEmpty();
+        assertThat(client.isOpen()).isFalse();
+    }
+
+    @Test
+    void after_a_refused_command_earlier_ones_are_answered_and_later_ones_have_no_effect() {
+        node.isStopped = true;
+        Stream.of("/a", "/b", "/c").forEach(path -> client.send(OpCode.create, creation(path, PERSISTENT)));
+        MemoryNode.Submitted first = node.log.remove();
+        node.log.remove().refuse();
+        node.log.addFirst(first);
+        node.isStopped = false;
+
+        assertThat(client.receive().orElseThrow().xid()).isEqualTo(1);
+        assertThat(client.receive()).isEmpty();
+        assertThat(client.isOpen()).isFalse();
+        assertThat(client.resume(node).children("/")).containsExactly("a", "zookeeper");
+    }
+
+    @Test
+    void pings_share_one_command_and_are_answered_only_after_it() {
+        client.call(OpCode.ping);
+        List<WireClient> idle =
+                Stream.generate(() -> WireClient.of(node)).limit(20).toList();
+        int before = node.commands;
+
+        idle.forEach(each -> each.send(OpCode.ping));
+        assertThat(idle).allMatch(each -> each.receive().isEmpty());
+        node.pass(SessionBatches.INTERVAL);
+
+        assertThat(idle).allMatch(each -> each.receive().orElseThrow().xid() == -2);
+        assertThat(node.commands - before).isOne();
+        node.pass(TIMEOUT.minus(SessionBatches.INTERVAL));
+        assertThat(node.keyspace().bytes())
+                .as("the pings have renewed the sessions")
+                .isPositive();
+        node.pass(Duration.ofMillis(10));
+        assertThat(node.keyspace().bytes()).as("their wait does not count").isZero();
+    }
+
+    @Test
+    void no_frame_promises_more_time_than_the_session_has() {
+        client.watch("/a");
+        node.pass(TIMEOUT.dividedBy(2));
+        WireClient.of(node).create("/a", PERSISTENT);
+        assertThat(client.takeEvents()).isEmpty();
+
+        client.call(OpCode.ping);
+
+        assertThat(client.takeEvents()).containsExactly("NodeCreated /a");
+    }
+
+    @Test
+    void a_slow_reply_is_sent_after_another_renewal() {
+        node.isStopped = true;
+        client.send(OpCode.create, creation("/a", PERSISTENT));
+        node.pass(TIMEOUT.dividedBy(2));
+        int before = node.commands;
+        node.isStopped = false;
+
+        assertThat(client.receive()).isPresent();
+        assertThat(node.commands - before).isEqualTo(2);
+    }
+
+    @Test
+    void without_a_leader_nothing_is_answered_and_the_connection_is_closed() {
+        node.isStopped = true;
+        client.send(OpCode.ping);
+        client.send(OpCode.exists, new ExistsRequest("/", false));
+
+        node.pass(TIMEOUT);
+
+        assertThat(client.receive()).isEmpty();
+        assertThat(client.isOpen()).isFalse();
+    }
+
+    @Test
+    void a_notification_comes_after_the_reply_that_set_its_watch_and_before_the_reply_with_the_change() {
+        client.create("/a", PERSISTENT);
+        node.isStopped = true;
+        client.send(OpCode.exists, new ExistsRequest("/a", true));
+        client.send(OpCode.setData, new SetDataRequest("/a", new byte[1], -1));
+        node.isStopped = false;
+
+        assertThat(client.receive()).isPresent();
+        assertThat(client.events).isEmpty();
+        assertThat(client.receive()).isPresent();
+        assertThat(client.events).containsExactly("NodeDataChanged /a");
+    }
+
+    @Test
+    void after_lost_messages_the_client_reconnects_and_its_watches_catch_up() {
+        client.create("/a", PERSISTENT);
+        client.watch("/a");
+        node.door.onMessagesLost();
+        assertThat(client.isOpen()).isFalse();
+        WireClient.of(node).setData("/a", new byte[1]);
+
+        WireClient again = client.resume(node);
+        again.call(OpCode.setWatches, new SetWatches(client.lastZxid, List.of("/a"), List.of(), List.of()));
+
+        assertThat(again.events).containsExactly("NodeDataChanged /a");
+    }
+
+    @Test
+    void a_client_does_not_resume_a_session_from_a_backup_that_lacks_its_lock() {
+        LockTable backup = node.copy();
+        client.create("/job", EPHEMERAL);
+        client.disconnect();
+        node.table = backup;
+        Stream.of("a", "b", "c").forEach(name -> node.acquire(name, "java"));
+
+        assertThat(client.resume(node).isOpen()).isFalse();
+        node.pass(TIMEOUT);
+        assertThat(client.resume(node).session.getTimeOut()).as("expired").isZero();
+    }
+
+    @Test
+    void a_container_is_deleted_some_seconds_after_its_last_child() {
+        client.create("/unused", CONTAINER);
+        client.create("/used", CONTAINER);
+        client.delete(client.create("/used/a", EPHEMERAL));
+        node.pass(Duration.ofSeconds(4));
+        client.delete(client.create("/used/a", EPHEMERAL));
+        node.pass(Duration.ofSeconds(4));
+        assertThat(client.watch("/used")).isTrue();
+
+        node.table = node.copy();
+        node.pass(Duration.ofSeconds(1));
+
+        assertThat(client.takeEvents()).containsExactly("NodeDeleted /used");
+        assertThat(client.watch("/unused")).isTrue();
+    }
+}

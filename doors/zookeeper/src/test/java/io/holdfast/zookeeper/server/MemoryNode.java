@@ -1,0 +1,263 @@
+package io.holdfast.zookeeper.server;
+
+import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Applied;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
+import io.holdfast.core.keyspace.HostedKeyspace;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.HoldTerms;
+import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.Limits;
+import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.Position;
+import io.holdfast.core.model.RequestId;
+import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.core.view.HoldView;
+import io.holdfast.door.ConnectionLimits;
+import io.holdfast.door.DoorCaller;
+import io.holdfast.door.DoorClient;
+import io.holdfast.door.DoorCluster;
+import io.holdfast.door.DoorContext;
+import io.holdfast.door.DoorSetting;
+import io.holdfast.zookeeper.tree.TreeKeyspace;
+import io.holdfast.zookeeper.tree.TreeReply;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A node in memory and in virtual time: a lock table, the door, and a log that a test can stop. */
+final class MemoryNode implements DoorContext {
+    static final int MAX_REQUEST_BYTES = 64 << 10;
+    private static final DoorCaller ANYBODY = new DoorCaller("", "", true, List.of(""), List.of(""));
+
+    /** Tests leave replies unread, which is no leak. */
+    private static final UnpooledByteBufAllocator NOT_TRACKED = new UnpooledByteBufAllocator(false, true);
+
+    /** The principals by access token. If there is any, clients need credentials. */
+    final Map<String, DoorCaller> principals = new HashMap<>();
+
+    final List<String> audit = new ArrayList<>();
+
+    /** The commands that are submitted, but not applied yet. */
+    final Deque<Submitted> log = new ArrayDeque<>();
+
+    final KeeperConnections door;
+    LockTable table = new LockTable(Limits.DEFAULT, List.of(TreeKeyspace.TYPE));
+    boolean isStopped;
+    long heldBytes;
+    int commands;
+
+    private final EmbeddedChannel timer = new EmbeddedChannel();
+    private final List<EmbeddedChannel> channels = new ArrayList<>(List.of(timer));
+    private long nowNanos;
+    private long requests;
+
+    record Submitted(Bytes command, CompletableFuture<Bytes> reply) {
+        void refuse() {
+            reply.complete(TreeReply.REFUSED.encode());
+        }
+    }
+
+    MemoryNode() {
+        timer.freezeTime();
+        door = new KeeperConnections(this, MAX_REQUEST_BYTES, () -> nowNanos);
+        apply(new Command.RaiseFeatureLevel(FeatureLevel.ZOOKEEPER));
+    }
+
+    EmbeddedChannel connect() {
+        EmbeddedChannel channel = new EmbeddedChannel();
+        channel.freezeTime();
+        channel.config().setAllocator(NOT_TRACKED);
+        channels.add(channel);
+        door.serve(channel, new Client());
+        return channel;
+    }
+
+    /** Runs everything that is due. */
+    void settle() {
+        do {
+            while (!isStopped && !log.isEmpty()) {
+                apply(log.remove());
+            }
+            channels.forEach(EmbeddedChannel::runPendingTasks);
+        } while ((!isStopped && !log.isEmpty()) || channels.stream().anyMatch(EmbeddedChannel::hasPendingTasks));
+        channels.removeIf(channel -> !channel.isOpen());
+    }
+
+    void pass(Duration time) {
+        nowNanos += time.toNanos();
+        channels.forEach(channel -> channel.advanceTimeBy(time.toNanos(), TimeUnit.NANOSECONDS));
+        if (!isStopped) {
+            applyEntry(List.of(), null);
+        }
+        settle();
+    }
+
+    void apply(Submitted submitted) {
+        commands++;
+        applyEntry(List.of(new Command.OnKeyspace("zookeeper", submitted.command)), submitted.reply);
+    }
+
+    /** Applies the command of a client that does not use this door. */
+    void apply(Command command) {
+        applyEntry(List.of(command), null);
+        settle();
+    }
+
+    private void applyEntry(List<Command> entry, @Nullable CompletableFuture<Bytes> receiver) {
+        Applied applied =
+                table.apply(new Position(table.appliedIndex() + 1, nowNanos, 1_000 + table.appliedIndex()), entry);
+        applied.messages().stream().filter(it -> it.command() < 0).forEach(it -> door.onMessage(it.content()));
+        if (receiver != null) {
+            Outcome.KeyspaceReply reply =
+                    (Outcome.KeyspaceReply) applied.outcomes().getFirst();
+            reply.messages().forEach(door::onMessage);
+            receiver.complete(reply.reply());
+        }
+        applied.messages().stream().filter(it -> it.command() >= 0).forEach(it -> door.onMessage(it.content()));
+    }
+
+    RequestIdentity.Identified request() {
+        return new RequestIdentity.Identified(new RequestId(0, ++requests), nowNanos);
+    }
+
+    /** Takes a lock, or waits for it, as a client that does not use this door. */
+    void acquire(String name, String owner, HoldTerms terms) {
+        long hour = Duration.ofHours(1).toNanos();
+        apply(new Command.Acquire(
+                new LeaseOwner.OneShot(owner), new LockName(name), request(), hour, hour, "", terms, false, ""));
+    }
+
+    void acquire(String name, String owner) {
+        acquire(name, owner, HoldTerms.PLAIN);
+    }
+
+    void release(String name, String owner) {
+        apply(new Command.Release(new LeaseOwner.OneShot(owner), new LockName(name), request(), Optional.empty()));
+    }
+
+    List<HoldView> holders(String name) {
+        return table.lock(new LockName(name), 0).map(it -> it.holders()).orElse(List.of());
+    }
+
+    HostedKeyspace keyspace() {
+        return table.keyspace(TreeKeyspace.TYPE);
+    }
+
+    /** {@return a table that is restored from a snapshot of the present one} */
+    LockTable copy() {
+        return LockTable.restore(
+                Limits.DEFAULT, table.takeChanges().store(), table.images(), List.of(TreeKeyspace.TYPE));
+    }
+
+    @Override
+    public <T> T get(DoorSetting<T> setting) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public int maxCommandBytes() {
+        return 255 << 10;
+    }
+
+    @Override
+    public DoorCluster cluster() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public ScheduledExecutorService timer() {
+        return timer.eventLoop();
+    }
+
+    @Override
+    public CompletionStage<Bytes> submit(Bytes command) {
+        log.add(new Submitted(command, new CompletableFuture<>()));
+        return log.getLast().reply;
+    }
+
+    @Override
+    public <T> T readHere(Function<HostedKeyspace, T> query) {
+        return query.apply(keyspace());
+    }
+
+    private final class Client implements DoorClient {
+        private String token = "";
+
+        @Override
+        public ConnectionLimits limits() {
+            return bytes -> heldBytes += bytes;
+        }
+
+        @Override
+        public boolean knowsPermissions() {
+            return true;
+        }
+
+        @Override
+        public boolean hasCaughtUp() {
+            return true;
+        }
+
+        @Override
+        public boolean isOpen() {
+            return principals.isEmpty();
+        }
+
+        @Override
+        public boolean login(Optional<String> principal, String sent) {
+            DoorCaller caller = principals.get(sent);
+            boolean isValid = caller != null && principal.orElse(caller.name()).equals(caller.name());
+            token = isValid ? sent : token;
+            return isValid;
+        }
+
+        @Override
+        public void loginAsAdministrator() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void logout() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Optional<DoorCaller> caller() {
+            return isOpen() ? Optional.of(ANYBODY) : Optional.ofNullable(principals.get(token));
+        }
+
+        @Override
+        public CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock) {
+            return MemoryNode.this.submit(command.apply(caller().orElseThrow()));
+        }
+
+        @Override
+        public void replyInLogOrder() {}
+
+        @Override
+        public DoorClient fork() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void auditRefusal(Optional<DoorCaller> caller, String action, Map<String, String> details) {
+            audit.add(caller.map(DoorCaller::name).orElse("?") + " " + action + " " + details.getOrDefault("path", ""));
+        }
+    }
+}
