@@ -18,7 +18,7 @@ class ArchitectureTest {
     void the_programs_use_only_the_client_and_the_guards_of_holdfast() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage(STAGE)
+                .resideOutsideOfPackages(STAGE, "io.holdfast.examples.mixed") // it uses the clients of other systems
                 .should()
                 .dependOnClassesThat(resideInAPackage(STAGE)
                         .or(resideOutsideOfPackages(

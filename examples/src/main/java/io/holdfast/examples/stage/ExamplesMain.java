@@ -3,8 +3,15 @@ package io.holdfast.examples.stage;
 import io.holdfast.cli.data.PostgresUrl;
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.process.GracefulStop;
+import io.holdfast.examples.mixed.FiveClients;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.function.IntFunction;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -24,6 +31,7 @@ import picocli.CommandLine.TypeConversionException;
             "Exit code: 0 all results are as expected, 1 they are not, 2 bad input.",
             "",
             "Examples:",
+            "  holdfast-examples mixed",
             "  holdfast-examples flash-sale",
             "  holdfast-examples flash-sale --leader-kills 3",
             "  holdfast-examples flash-sale --postgres postgresql://me@localhost/test"
@@ -135,6 +143,41 @@ public final class ExamplesMain {
                                     "How many times faster a render runs than in reality (default: ${DEFAULT-VALUE}).")
                     int speed) {
         return play(new VideoPipeline(videos, 5, 20, speed, lease, leaderKills));
+    }
+
+    @Command(
+            name = "mixed",
+            description = "A Redis, an etcd, a ZooKeeper, an HTTP and a Java client take one lock in turn."
+                    + " Uses the cluster of 'holdfast up', and no faults.")
+    int mixed(
+            @Option(
+                            names = "--port",
+                            defaultValue = "7400",
+                            description = "As for 'holdfast up' (default: ${DEFAULT-VALUE}).")
+                    int port)
+            throws InterruptedException {
+        IntFunction<String> address = distance -> {
+            int own = port + distance + 1;
+            try (Socket probe = new Socket(InetAddress.getLoopbackAddress(), own)) {
+                return "127.0.0.1:" + probe.getPort();
+            } catch (IOException | IllegalArgumentException e) {
+                throw new IllegalStateException("no node listens on port " + own + "; run './holdfast up' first", e);
+            }
+        };
+        var unused = LoggerFactory.getILoggerFactory(); // it complains if several threads start it at once
+        try {
+            FiveClients.run(
+                    new FiveClients.Addresses(
+                            address.apply(20),
+                            address.apply(50),
+                            address.apply(60),
+                            address.apply(30),
+                            address.apply(0)),
+                    ExamplesMain::tell);
+            return 0;
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("a client has failed: " + e.getCause(), e);
+        }
     }
 
     private int play(Story story) {
