@@ -150,6 +150,9 @@ public final class LoadMain {
         for (EtcdCaller.Recipe recipe : EtcdCaller.Recipe.values()) {
             callers.add(new EtcdCaller(recipe, order.door("etcd"), i + callers.size(), new ClientCaller(library)));
         }
+        for (int first = i; first < i + 2; first++) { // about as often as the recipes of etcd
+            callers.add(new ZooKeeperCaller(order.door("zookeeper"), first, new ClientCaller(library)));
+        }
         return new AlternatingCaller(callers, new Random(order.seed() + i));
     }
 

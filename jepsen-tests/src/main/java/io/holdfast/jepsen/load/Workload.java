@@ -47,8 +47,8 @@ public enum Workload {
             RecordedMode.EXCLUSIVE),
     /** Clients of all protocols. */
     ETCD_MIXED(
-            "exclusive locks for which etcd clients (the Lock service, the recipe of Go, single keys), Redis clients and"
-                    + " clients of Holdfast compete",
+            "exclusive locks for which etcd clients (the Lock service, the recipe of Go, single keys), ZooKeeper"
+                    + " clients, Redis clients and clients of Holdfast compete",
             2,
             RecordedMode.EXCLUSIVE),
     /** Pauses that are longer than a lease. */

@@ -54,11 +54,14 @@ class OneLockProperties {
 
     private static final class History {
         private final SharedTable table = new SharedTable();
-        private final List<ProtocolClients> protocols =
-                List.of(new HoldfastClients(table, LOCKS), new RedisClients(table), new EtcdClients(table));
+        private final List<ProtocolClients> protocols = List.of(
+                new HoldfastClients(table, LOCKS),
+                new RedisClients(table),
+                new EtcdClients(table),
+                new ZooKeeperClients(table));
 
         /** How often each protocol acts. Most cases need waiters of Holdfast and of a protocol with queues. */
-        private final List<Integer> turns = List.of(0, 0, 0, 1, 2, 2, 2, 2);
+        private final List<Integer> turns = List.of(0, 0, 0, 1, 2, 2, 2, 2, 3, 3, 3, 3);
 
         /** The tokens of the holds whose number was checked, and the greatest number, for each lock. */
         private final Map<String, Set<Long>> checkedHolds = new HashMap<>();
