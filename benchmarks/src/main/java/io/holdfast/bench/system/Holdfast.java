@@ -51,7 +51,8 @@ final class Holdfast
         RAFT(10),
         REDIS(20),
         HTTP(30),
-        ETCD(50);
+        ETCD(50),
+        ZOOKEEPER(60);
 
         private final int distance;
 

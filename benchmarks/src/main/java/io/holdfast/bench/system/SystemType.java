@@ -11,6 +11,8 @@ public enum SystemType {
     HOLDFAST_REDIS,
     /** Holdfast, with jetcd. */
     HOLDFAST_ETCD,
+    /** Holdfast, with Curator. */
+    HOLDFAST_ZOOKEEPER,
     /** Holdfast, with an HTTP client. */
     HOLDFAST_HTTP,
     /** Holdfast with encrypted connections, with its Java client. */
@@ -35,6 +37,7 @@ public enum SystemType {
             case HOLDFAST -> new Holdfast(own);
             case HOLDFAST_REDIS -> new HoldfastForRedis(own);
             case HOLDFAST_ETCD -> new HoldfastForEtcd(own);
+            case HOLDFAST_ZOOKEEPER -> new HoldfastForZooKeeper(own);
             case HOLDFAST_HTTP -> new HoldfastForHttp(own);
             case HOLDFAST_TLS -> new HoldfastWithTls(own);
             case ETCD -> new Etcd(own);

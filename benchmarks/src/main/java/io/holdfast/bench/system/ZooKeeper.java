@@ -5,16 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.apache.curator.framework.CuratorFramework;
-import org.apache.curator.framework.CuratorFrameworkFactory;
-import org.apache.curator.framework.recipes.locks.InterProcessMutex;
-import org.apache.curator.retry.RetryForever;
 import org.apache.zookeeper.client.FourLetterWordMain;
 import org.apache.zookeeper.common.X509Exception.SSLContextException;
 import org.awaitility.Awaitility;
@@ -23,14 +18,10 @@ import org.awaitility.Awaitility;
 final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads, LockSystem.Leader {
     private static final int NODES = 3;
     private static final int FIRST_PORT = 12_181;
-    private static final int CONNECTIONS = 4;
-    private static final int CALLER_TTL_MILLIS = 30_000;
-    private static final int CONNECT_MILLIS = 15_000;
-    private static final int RETRY_MILLIS = 20;
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
     private final Servers servers;
-    private final List<CuratorFramework> connections = new ArrayList<>();
+    private final CuratorLocks locks = new CuratorLocks();
     private final List<ZooKeeperSession> sessions = new ArrayList<>();
 
     ZooKeeper(Path folder) {
@@ -51,21 +42,8 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
             Files.writeString(home.resolve("zoo.cfg"), configuration(node));
         }
         revive();
-        String endpoints = String.join(
-                ",",
-                IntStream.rangeClosed(1, NODES).mapToObj(ZooKeeper::endpoint).toList());
-        for (int i = 0; i < CONNECTIONS; i++) {
-            CuratorFramework connection = CuratorFrameworkFactory.builder()
-                    .connectString(endpoints)
-                    .sessionTimeoutMs(CALLER_TTL_MILLIS)
-                    .connectionTimeoutMs(CONNECT_MILLIS)
-                    .retryPolicy(new RetryForever(RETRY_MILLIS))
-                    .build();
-            connection.start();
-            connection.blockUntilConnected();
-            connections.add(connection);
-        }
-        connections.get(0).createContainers("/kept");
+        locks.connect(IntStream.rangeClosed(1, NODES).mapToObj(ZooKeeper::endpoint));
+        locks.connection().createContainers("/kept");
     }
 
     /**
@@ -142,30 +120,7 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
 
     @Override
     public BenchCaller caller(int number) {
-        return new Caller(connections.get(number % CONNECTIONS));
-    }
-
-    /** A caller with a mutex for each name, as Curator needs it. */
-    private static final class Caller implements BenchCaller {
-        private final CuratorFramework connection;
-        private final Map<String, InterProcessMutex> locks = new HashMap<>();
-
-        Caller(CuratorFramework connection) {
-            this.connection = connection;
-        }
-
-        @Override
-        public Object acquire(String name) throws Exception {
-            InterProcessMutex lock =
-                    locks.computeIfAbsent(name, key -> new InterProcessMutex(connection, "/locks/" + key));
-            lock.acquire();
-            return lock;
-        }
-
-        @Override
-        public void release(String name, Object hold) throws Exception {
-            ((InterProcessMutex) hold).release();
-        }
+        return locks.caller(number);
     }
 
     /**
@@ -189,7 +144,7 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
      */
     @Override
     public long abandon(String name, int ttlSeconds) throws Exception {
-        connections.get(0).createContainers("/locks/" + name);
+        locks.connection().createContainers("/locks/" + name);
         ZooKeeperSession session = session(ttlSeconds);
         session.createEphemeral("/locks/" + name + "/_c_silent-lock--000000000");
         return session.ttlMillis();
@@ -205,14 +160,14 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
 
     @Override
     public void read(String name) throws Exception {
-        CuratorFramework connection = connections.get(0);
+        CuratorFramework connection = locks.connection();
         connection.sync().forPath("/locks/" + name);
         readStale(name);
     }
 
     @Override
     public void readStale(String name) throws Exception {
-        var unused = connections.get(0).getChildren().forPath("/locks/" + name);
+        var unused = locks.connection().getChildren().forPath("/locks/" + name);
     }
 
     @Override
@@ -222,8 +177,7 @@ final class ZooKeeper implements LockSystem, LockSystem.Leases, LockSystem.Reads
 
     @Override
     public void stop() throws Exception {
-        connections.forEach(CuratorFramework::close);
-        connections.clear();
+        locks.disconnect();
         synchronized (sessions) {
             for (ZooKeeperSession session : sessions) {
                 session.close();
