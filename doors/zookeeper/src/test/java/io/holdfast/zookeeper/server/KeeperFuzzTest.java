@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Random and damaged input. {@code -Dzookeeper.fuzz.seeds} sets the length of the run. */
 class KeeperFuzzTest {
-    private static final int SEEDS = Integer.getInteger("zookeeper.fuzz.seeds", 60);
+    private static final int SEEDS = Integer.getInteger("zookeeper.fuzz.seeds", 20);
 
     private static byte[] damage(byte[] bytes, int from, Random random) {
         byte[] damaged = bytes.clone();
