@@ -8,6 +8,7 @@ import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.OwnerKey;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.view.HoldOrigin;
 import io.holdfast.core.view.HoldView;

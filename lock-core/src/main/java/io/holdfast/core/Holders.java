@@ -2,6 +2,7 @@ package io.holdfast.core;
 
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.OwnerKey;
 import io.holdfast.core.view.HoldView;
 import java.util.ArrayList;
 import java.util.List;

@@ -11,6 +11,7 @@ import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.OwnerKey;
 import io.holdfast.core.model.RequestedLock;
 import java.util.List;
 import java.util.Optional;

@@ -10,6 +10,7 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.OwnerKey;
 import io.holdfast.core.model.SessionId;
 import io.holdfast.core.view.SessionLocksView;
 import io.holdfast.core.view.SessionView;

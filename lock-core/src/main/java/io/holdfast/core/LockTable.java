@@ -11,6 +11,7 @@ import io.holdfast.core.image.Image;
 import io.holdfast.core.image.StoreImage;
 import io.holdfast.core.keyspace.CommandLevels;
 import io.holdfast.core.keyspace.HostedKeyspace;
+import io.holdfast.core.keyspace.KeyspaceEntry;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.FeatureLevel;
@@ -134,8 +135,9 @@ public final class LockTable {
     public Applied apply(Position position, List<Command> commands) {
         state.advanceTo(position);
         leases.expireDue();
-        KeyspaceEntry keyspaces = new KeyspaceEntry(state);
-        keyspaces.expireDue();
+        KeyspaceEntry keyspaces =
+                new KeyspaceEntry(state.keyspaces, state.lockChanges, state.finished, state.clockNanos());
+        keyspaces.expireDue(state.featureLevel());
         List<Outcome> outcomes = new ArrayList<>(commands.size());
         for (Command command : commands) {
             outcomes.add(run(command, keyspaces));
@@ -159,7 +161,7 @@ public final class LockTable {
             case Command.SetLimit set -> requests.setLimit(set);
             case Command.RaiseFeatureLevel raise ->
                 new Outcome.FeatureLevel(state.raiseFeatureLevel(raise.level(), raise.storeMib()));
-            case Command.OnKeyspace on -> keyspaces.execute(keyspaceOf(on), on);
+            case Command.OnKeyspace on -> keyspaces.execute(keyspaceOf(on), on, state.featureLevel());
         };
     }
 

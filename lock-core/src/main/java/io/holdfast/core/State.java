@@ -16,6 +16,8 @@ import io.holdfast.core.image.SnapshotRecord;
 import io.holdfast.core.image.StoreImage;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.LockChange;
+import io.holdfast.core.keyspace.PendingLockChanges;
+import io.holdfast.core.model.CountsByName;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;

@@ -7,6 +7,7 @@ import io.holdfast.core.image.StoreImage;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.OwnerKey;
 import io.holdfast.core.model.RequestedLock;
 import java.util.Comparator;
 import java.util.List;

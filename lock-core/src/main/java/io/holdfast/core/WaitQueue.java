@@ -1,6 +1,7 @@
 package io.holdfast.core;
 
 import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.OwnerKey;
 import java.util.Collection;
 import java.util.NavigableMap;
 import java.util.SequencedCollection;

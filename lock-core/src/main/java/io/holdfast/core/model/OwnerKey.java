@@ -1,6 +1,4 @@
-package io.holdfast.core;
-
-import io.holdfast.core.model.LeaseOwner;
+package io.holdfast.core.model;
 
 /**
  * Identifies a holder or waiter within one lock. A client can choose any name, also that of a request of a keyspace.
@@ -8,7 +6,7 @@ import io.holdfast.core.model.LeaseOwner;
  * @param keyspace the id of the keyspace of the request; empty for a lock client
  * @param owner the owner
  */
-record OwnerKey(String keyspace, LeaseOwner owner) implements Comparable<OwnerKey> {
+public record OwnerKey(String keyspace, LeaseOwner owner) implements Comparable<OwnerKey> {
     @Override
     public int compareTo(OwnerKey other) {
         int byOwner = owner.compareTo(other.owner);

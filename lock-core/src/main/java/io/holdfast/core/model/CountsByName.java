@@ -1,41 +1,40 @@
-package io.holdfast.core;
+package io.holdfast.core.model;
 
-import io.holdfast.core.model.HeapSizes;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
 /** Counts objects by the name of their namespace or principal. Objects without a name are not counted. */
-final class CountsByName {
+public final class CountsByName {
     private final NavigableMap<String, Integer> counts = new TreeMap<>();
 
     private long bytes;
 
     /** The heap that the counts need. */
-    long bytes() {
+    public long bytes() {
         return bytes;
     }
 
-    int of(String name) {
+    public int of(String name) {
         return counts.getOrDefault(name, 0);
     }
 
-    void add(String name) {
+    public void add(String name) {
         add(name, 1);
     }
 
-    void add(String name, int count) {
+    public void add(String name, int count) {
         if (!name.isEmpty() && counts.merge(name, count, Integer::sum) == count) {
             bytes += HeapSizes.MAP_ENTRY + HeapSizes.of(name);
         }
     }
 
-    void remove(String name) {
+    public void remove(String name) {
         remove(name, 1);
     }
 
-    void remove(String name, int count) {
+    public void remove(String name, int count) {
         if (!name.isEmpty()
                 && counts.computeIfPresent(name, (key, before) -> before == count ? null : before - count) == null) {
             bytes -= HeapSizes.MAP_ENTRY + HeapSizes.of(name);
@@ -43,7 +42,7 @@ final class CountsByName {
     }
 
     /** The name with the highest count. Reads all names. */
-    Optional<Map.Entry<String, Integer>> fullest() {
+    public Optional<Map.Entry<String, Integer>> fullest() {
         Map.Entry<String, Integer> most = null;
         for (Map.Entry<String, Integer> entry : counts.entrySet()) {
             if (most == null || entry.getValue() > most.getValue()) {

@@ -1,10 +1,9 @@
-package io.holdfast.core;
+package io.holdfast.core.keyspace;
 
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
-import io.holdfast.core.keyspace.EntryBudget;
-import io.holdfast.core.keyspace.HostedKeyspace;
+import io.holdfast.core.history.ExpiringIdMap;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FinishedRequest;
@@ -13,58 +12,69 @@ import io.holdfast.core.model.RequestIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 
 /** The work of the keyspaces in one log entry: their expiry, their commands, and the changes that they are told. */
-final class KeyspaceEntry {
+public final class KeyspaceEntry {
     private static final FinishedRequest EXECUTED = FinishedRequest.of(FinishedRequest.Answer.EXECUTED);
 
-    private final State state;
+    private final NavigableMap<String, HostedKeyspace> keyspaces;
+    private final PendingLockChanges changes;
+    private final ExpiringIdMap<RequestId, FinishedRequest> finished;
+    private final long clockNanos;
     private final EntryBudget budget = new EntryBudget();
     private final List<Applied.Message> messages = new ArrayList<>();
 
-    KeyspaceEntry(State state) {
-        this.state = state;
+    /** Starts an entry with these parts of the state, at its lease time. */
+    public KeyspaceEntry(
+            NavigableMap<String, HostedKeyspace> keyspaces,
+            PendingLockChanges changes,
+            ExpiringIdMap<RequestId, FinishedRequest> finished,
+            long clockNanos) {
+        this.keyspaces = keyspaces;
+        this.changes = changes;
+        this.finished = finished;
+        this.clockNanos = clockNanos;
     }
 
     /** Lets each keyspace expire what is due. Called after the lock table has done so. */
-    void expireDue() {
-        state.lockChanges.deliver(state.keyspaces, state.clockNanos());
-        if (state.featureLevel() >= FeatureLevel.STRICT_KEYS) {
-            for (HostedKeyspace keyspace : state.keyspaces.values()) {
-                keyspace.expireDue(state.clockNanos());
-                state.lockChanges.deliver(state.keyspaces, state.clockNanos());
+    public void expireDue(int featureLevel) {
+        changes.deliver(keyspaces, clockNanos);
+        if (featureLevel >= FeatureLevel.STRICT_KEYS) {
+            for (HostedKeyspace keyspace : keyspaces.values()) {
+                keyspace.expireDue(clockNanos);
+                changes.deliver(keyspaces, clockNanos);
             }
         }
         endCommand(-1);
     }
 
     /** Executes a command, unless its request id shows that it is a duplicate or out of order (invariant I6). */
-    Outcome execute(HostedKeyspace keyspace, Command.OnKeyspace on) {
+    public Outcome execute(HostedKeyspace keyspace, Command.OnKeyspace on, int featureLevel) {
         RequestIdentity.Identified request = on.request().orElse(null);
         // If the budget is used up, the previous command can have been deferred. This one is then deferred too.
         if (request != null && !budget.isUsedUp()) {
-            if (state.finished.find(request.id()).isPresent()) {
+            if (finished.find(request.id()).isPresent()) {
                 return new Outcome.AlreadyAnswered();
             }
             boolean isInOrder = !on.followsPrevious()
-                    || state.finished
-                            .find(new RequestId(request.high(), request.low() - 1))
+                    || finished.find(new RequestId(request.high(), request.low() - 1))
                             .isPresent();
-            if (!isInOrder || !state.finished.covers(request.issuedAtNanos(), state.clockNanos())) {
+            if (!isInOrder || !finished.covers(request.issuedAtNanos(), clockNanos)) {
                 return new Outcome.TooLate();
             }
         }
-        Outcome outcome = budget.execute(keyspace, state.featureLevel(), state.clockNanos(), on.command());
+        Outcome outcome = budget.execute(keyspace, featureLevel, clockNanos, on.command());
         if (request != null && outcome instanceof Outcome.KeyspaceReply) {
-            state.finished.remember(request.id(), EXECUTED, state.clockNanos());
+            finished.remember(request.id(), EXECUTED, clockNanos);
         }
         return outcome;
     }
 
     /** Tells the keyspaces what a command of any kind has changed, and collects their messages. */
-    void endCommand(int index) {
-        state.lockChanges.deliver(state.keyspaces, state.clockNanos());
-        for (Map.Entry<String, HostedKeyspace> keyspace : state.keyspaces.entrySet()) {
+    public void endCommand(int index) {
+        changes.deliver(keyspaces, clockNanos);
+        for (Map.Entry<String, HostedKeyspace> keyspace : keyspaces.entrySet()) {
             for (Bytes message : keyspace.getValue().takeMessages()) {
                 messages.add(new Applied.Message(index, keyspace.getKey(), message));
                 // Only commands count, so that the first command of a keyspace in an entry is not always deferred.
@@ -75,7 +85,7 @@ final class KeyspaceEntry {
         }
     }
 
-    List<Applied.Message> messages() {
+    public List<Applied.Message> messages() {
         return messages;
     }
 }

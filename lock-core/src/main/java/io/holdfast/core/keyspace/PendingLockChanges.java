@@ -1,9 +1,8 @@
-package io.holdfast.core;
+package io.holdfast.core.keyspace;
 
-import io.holdfast.core.keyspace.HostedKeyspace;
-import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.OwnerKey;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -15,7 +14,7 @@ import java.util.TreeMap;
  * Collects the changes of the lock table for the keyspaces, so that none is called in the middle of a grant. Empty
  * between two commands.
  */
-final class PendingLockChanges {
+public final class PendingLockChanges {
     /** A change, and the keyspace whose request it concerns; empty for a lock client. */
     private record Pending(long number, String keyspace, LockChange change) {}
 
@@ -29,19 +28,19 @@ final class PendingLockChanges {
 
     private long lastNumber;
 
-    void add(String keyspace, LockChange change) {
+    public void add(String keyspace, LockChange change) {
         pending.add(new Pending(++lastNumber, keyspace, change));
     }
 
     /** Drops the changes of a request that its keyspace has withdrawn. */
-    void forget(String keyspace, LockName name, LeaseOwner.OneShot owner) {
+    public void forget(String keyspace, LockName name, LeaseOwner.OneShot owner) {
         if (!pending.isEmpty()) {
             withdrawn.put(new Request(name, new OwnerKey(keyspace, owner)), lastNumber);
         }
     }
 
     /** Passes on all changes, also those that the keyspaces cause meanwhile. */
-    void deliver(NavigableMap<String, HostedKeyspace> keyspaces, long clockNanos) {
+    public void deliver(NavigableMap<String, HostedKeyspace> keyspaces, long clockNanos) {
         for (Pending next = pending.poll(); next != null; next = pending.poll()) {
             for (Map.Entry<String, HostedKeyspace> keyspace : keyspaces.entrySet()) {
                 if (concerns(next, keyspace.getKey())) {
