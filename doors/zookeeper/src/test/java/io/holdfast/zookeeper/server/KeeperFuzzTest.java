@@ -21,9 +21,9 @@ import org.apache.zookeeper.proto.ConnectRequest;
 import org.apache.zookeeper.proto.RequestHeader;
 import org.junit.jupiter.api.Test;
 
-/** Random and damaged input. {@code -Dzookeeper.fuzz.seeds} sets the length of the run. */
+/** Random and damaged input. {@code -Dholdfast.fuzz} sets the number of requests, of which each seed has 100. */
 class KeeperFuzzTest {
-    private static final int SEEDS = Integer.getInteger("zookeeper.fuzz.seeds", 20);
+    private static final int SEEDS = Integer.getInteger("holdfast.fuzz", 2_000) / 100;
 
     private static byte[] damage(byte[] bytes, int from, Random random) {
         byte[] damaged = bytes.clone();

@@ -46,11 +46,12 @@ import org.junit.jupiter.api.io.TempDir;
  * Sends the same random requests of two sessions to the door and to a real ZooKeeper, and compares results, errors,
  * stats and notifications. A zxid is compared by the step that has caused it, and a session by its number.
  *
- * <p>{@code -Dzookeeper.sequences} sets the number of sequences, and {@code -Dzookeeper.seed} the seed of the first.
+ * <p>{@code -Dholdfast.sequences} sets the number of sequences, and {@code -Dholdfast.seed} the seed of the first.
  */
 class ZooKeeperComparisonIT {
-    private static final int SEQUENCES = Integer.getInteger("zookeeper.sequences", 300);
-    private static final int FIRST_SEED = Integer.getInteger("zookeeper.seed", 0);
+    private static final int SEQUENCES =
+            Integer.getInteger("holdfast.sequences", Boolean.getBoolean("holdfast.nightly") ? 5_000 : 300);
+    private static final int FIRST_SEED = Integer.getInteger("holdfast.seed", 0);
     private static final int STEPS = 25;
 
     /** A new server after this many sequences, because ZooKeeper reads its whole tree to count descendants. */
