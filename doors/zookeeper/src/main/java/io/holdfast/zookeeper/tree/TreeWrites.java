@@ -32,6 +32,9 @@ final class TreeWrites {
     /** The work of creating, changing or deleting a node. */
     static final int WORK_PER_NODE = 100;
 
+    /** The work of looking at one waiter or holder of a lock. */
+    private static final int WORK_PER_PARTICIPANT = 20;
+
     /** The most nodes of one request in the lock table: a writer's, and those with which it also reads. */
     private static final int MAX_NODES_PER_CLAIM = 8;
 
@@ -340,12 +343,21 @@ final class TreeWrites {
     /** {@return the nearest waiter, lock-delay or holder of a lock that does not belong to this tree} */
     private Optional<KeyspaceQueues.Participant> foreign(LockName lock) {
         for (KeyspaceQueues.Participant participant : locks.queues().ahead(lock)) {
-            budget.chargeWork(2);
+            budget.chargeWork(WORK_PER_PARTICIPANT);
             if (!participant.keyspace().equals(TreeKeyspace.ID)) {
                 return Optional.of(participant);
             }
+            if (participant.owner().orElse(null) instanceof LeaseOwner.OneShot owner && waitsWithoutGate(owner)) {
+                break; // nothing foreign was ahead of it, and nothing overtakes it
+            }
         }
         return Optional.empty();
+    }
+
+    private boolean waitsWithoutGate(LeaseOwner.OneShot owner) {
+        List<Znode> nodes = tree.claimedBy(owner);
+        Znode.Claim claim = nodes.size() == 1 ? nodes.getFirst().claim() : null;
+        return claim != null && claim.token() == 0;
     }
 
     private void addGate(String path, KeyspaceQueues.Participant ahead, Znode.@Nullable Claim claim) {
