@@ -89,7 +89,7 @@ public final class NodeReplication implements Replication {
         return count.result;
     }
 
-    /** Asks the members until enough of them have applied what the leader had applied. */
+    /** Asks the members until enough of them have applied what any of them had applied after the command. */
     private final class Count {
         final CompletableFuture<Integer> result = new CompletableFuture<>();
         private final long wanted;
@@ -109,9 +109,12 @@ public final class NodeReplication implements Replication {
 
         private void count(List<Member> members) {
             Optional<String> leader = cluster.leaderId();
-            members.stream()
-                    .filter(it -> it.isServing() && leader.equals(Optional.of(it.id())))
-                    .forEach(it -> index = Math.min(index, it.appliedIndex()));
+            if (members.stream().anyMatch(it -> it.isServing() && leader.equals(Optional.of(it.id())))) {
+                // Not the index of the leader alone: a new leader can be behind, and its last answer can be old.
+                long highest =
+                        members.stream().mapToLong(Member::appliedIndex).max().orElseThrow();
+                index = Math.min(index, highest);
+            }
             long nodes =
                     members.stream().filter(it -> it.appliedIndex() >= index).count();
             known = Math.max(certainCopies(), (int) nodes - 1);

@@ -114,6 +114,17 @@ class NodeReplicationTest {
         assertThat(all.get(1, TimeUnit.MINUTES)).isEqualTo(2);
     }
 
+    @Test
+    void wait_does_not_rely_on_a_leader_that_is_new_or_whose_answer_is_old() throws Exception {
+        cluster.applied.putAll(Map.of("n1", 5L, "n2", 9L, "n3", 5L));
+
+        assertThat(connection
+                        .awaitCopies(2, 50, () -> true)
+                        .toCompletableFuture()
+                        .get(1, TimeUnit.MINUTES))
+                .isEqualTo(1);
+    }
+
     /** The cluster as n2 sees it. n1 leads. */
     private static final class ThreeNodes implements DoorCluster {
         final Set<String> serving = new ConcurrentSkipListSet<>(Set.of("n1", "n2", "n3"));
