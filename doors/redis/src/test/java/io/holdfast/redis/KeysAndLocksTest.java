@@ -3,7 +3,9 @@ package io.holdfast.redis;
 import static io.holdfast.redis.RedisTable.error;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.keyspace.RequestOptions;
@@ -175,6 +177,46 @@ class KeysAndLocksTest {
         IntStream.range(0, 40_000).forEach(i -> command.add("k" + i));
 
         assertThat(error(redis.run(command))).contains("its reply and messages have more than");
+    }
+
+    @Test
+    void the_messages_about_locks_of_other_clients_that_end_together_are_limited() {
+        redis.apply(IntStream.range(0, 4_000)
+                .<Command>mapToObj(i -> new Command.Acquire(
+                        new LeaseOwner.OneShot("A"),
+                        new LockName("n".repeat(500) + i),
+                        redis.request(),
+                        RedisTable.SECOND,
+                        0,
+                        ""))
+                .toList());
+        redis.run("holdfast.notifications", "KEA");
+        redis.run("holdfast.tracking");
+
+        redis.tick(1_001);
+
+        List<KeyspaceMessage> messages = redis.takeMessages();
+        assertThat(messages.stream().mapToLong(KeyspaceMessage::bytes).sum()).isLessThan(5L << 20);
+        assertThat(messages.getLast()).isEqualTo(new KeyspaceMessage.Lost());
+
+        redis.acquire("later", "A");
+        assertThat(redis.takeMessages()).containsExactly(new KeyspaceMessage.KeyChanged("later", ""));
+    }
+
+    @Test
+    void the_permission_for_a_lock_does_not_allow_false_notifications_or_invalidations() {
+        List<String> writable = List.of("orders/", "ex", "in");
+        for (String channel :
+                List.of("__keyevent@0__:expired", "__keyspace@0__:secret{orders/1}", "__redis__:invalidate")) {
+            assertThat(error(redis.runAs("", writable, "PUBLISH", channel, "secret")))
+                    .as(channel)
+                    .startsWith("NOPERM");
+        }
+        assertThat(redis.takeMessages()).isEmpty();
+
+        redis.runAs("", writable, "PUBLISH", "lock__channel:{orders/1}", "0");
+        redis.runAs("", List.of(""), "PUBLISH", "__keyevent@0__:expired", "secret");
+        assertThat(redis.takeMessages()).hasSize(2);
     }
 
     @Test

@@ -27,8 +27,18 @@ final class KeyEvents {
 
     private final List<KeyspaceMessage> pending = new ArrayList<>();
 
+    /** The size of the messages since the last {@link #take}, including the dropped ones. */
+    private long bytes;
+
     KeyEvents(KeyStore store) {
         this.settings = store.settings;
+    }
+
+    /** {@return whether subscribers take the messages of a channel for notifications or invalidations} */
+    static boolean isOwnChannel(String channel) {
+        return channel.startsWith("__keyspace@")
+                || channel.startsWith("__keyevent@")
+                || channel.startsWith("__redis__:");
     }
 
     /** {@return whether clients have asked for messages about keys} */
@@ -73,40 +83,47 @@ final class KeyEvents {
             return;
         }
         if (settings.hasTracking()) {
-            pending.add(new KeyspaceMessage.KeyChanged(name, ""));
+            add(pending, new KeyspaceMessage.KeyChanged(name, ""));
         }
         if (isFree) {
-            pending.addAll(notifications('g', "del", name));
+            notifications('g', "del", name).forEach(message -> add(pending, message));
         }
     }
 
     void waiterCalled(String id) {
-        pending.add(new KeyspaceMessage.WaiterCalled(id));
+        add(pending, new KeyspaceMessage.WaiterCalled(id));
+    }
+
+    private void add(List<KeyspaceMessage> messages, KeyspaceMessage message) {
+        bytes += message.bytes();
+        if (bytes <= MAX_BYTES) {
+            messages.add(message);
+        }
     }
 
     /** {@return the collected messages} */
     List<KeyspaceMessage> take(long nowMillis) {
         released.clear();
-        if (ended.isEmpty() && pending.isEmpty()) {
+        if (ended.isEmpty() && bytes == 0) {
             return List.of();
         }
         List<KeyspaceMessage> messages = new ArrayList<>();
-        long bytes = 0;
-        for (StoredKey key : ended) {
-            bytes += 3L * key.name.length();
-            if (bytes > MAX_BYTES) {
-                messages.add(new KeyspaceMessage.Lost());
-                break;
-            }
+        for (int i = 0; i < ended.size() && bytes <= MAX_BYTES; i++) {
+            StoredKey key = ended.get(i);
             if (settings.hasTracking()) {
-                messages.add(new KeyspaceMessage.KeyChanged(key.name, ""));
+                add(messages, new KeyspaceMessage.KeyChanged(key.name, ""));
             }
             boolean isExpired = key.deadlineMillis < nowMillis;
-            messages.addAll(notifications(isExpired ? 'x' : 'g', isExpired ? "expired" : "del", key.name));
+            notifications(isExpired ? 'x' : 'g', isExpired ? "expired" : "del", key.name)
+                    .forEach(message -> add(messages, message));
         }
         messages.addAll(pending);
+        if (bytes > MAX_BYTES) {
+            messages.add(new KeyspaceMessage.Lost());
+        }
         ended.clear();
         pending.clear();
+        bytes = 0;
         return messages;
     }
 }

@@ -377,6 +377,9 @@ public final class Keyspace {
     }
 
     boolean canPublish(String channel) {
+        if (hasLibraries() && KeyEvents.isOwnChannel(channel)) {
+            return access.canUse(channel, true); // the permission for a lock must not allow false reports about others
+        }
         return !hasStrictKeys() || access.canUseChannel(channel, true);
     }
 
