@@ -33,7 +33,8 @@ final class ElectionCalls {
         PutRequest.Builder put = PutRequest.newBuilder()
                 .setKey(leader.getKey())
                 .setValue(request.getValue())
-                .setLease(leader.getLease());
+                .setLease(leader.getLease())
+                .setIgnoreLease(leader.getLease() == 0); // a key without a lease would lead forever
         call.submit(ifKeyExists(leader, RequestOp.newBuilder().setRequestPut(put)), reply -> {
             if (!EtcdCall.parse(TxnResponse.parser(), reply.getResponse()).getSucceeded()) {
                 throw EtcdError.NOT_ELECTED.exception();

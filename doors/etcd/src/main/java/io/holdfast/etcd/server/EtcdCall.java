@@ -280,14 +280,18 @@ final class EtcdCall {
         long bytes = MESSAGE_BYTES + 2L * built.getSerializedSize();
         connection.limits().add(bytes);
         var unused = client.submit(caller -> encode(built, caller), false)
+                .thenApply(connection.replies()::add)
                 .whenCompleteAsync(
                         (encoded, unknown) -> guarded(() -> {
                             connection.limits().add(-bytes);
                             if (unknown != null) {
                                 connection.discard(client);
                                 onError.accept(EtcdError.TIMED_OUT);
+                            } else if (encoded.isEmpty()) {
+                                onError.accept(EtcdError.TIMED_OUT); // for the client, the outcome is unknown
                             } else {
-                                onReply(client, reply(encoded), onReply, onError);
+                                connection.replies().remove(encoded.get());
+                                onReply(client, reply(encoded.get()), onReply, onError);
                             }
                         }),
                         connection.thread());

@@ -15,6 +15,7 @@ final class EtcdConnection {
     private final DoorContext node;
     private final KeyWatches watches;
     private final ClusterAnswers cluster;
+    private final WaitingReplies replies;
     private final Channel channel;
     private final DoorClient client;
     private final boolean hasTls;
@@ -29,12 +30,14 @@ final class EtcdConnection {
             DoorContext node,
             KeyWatches watches,
             ClusterAnswers cluster,
+            WaitingReplies replies,
             Channel channel,
             DoorClient client,
             boolean hasTls) {
         this.node = node;
         this.watches = watches;
         this.cluster = cluster;
+        this.replies = replies;
         this.channel = channel;
         this.client = client;
         this.hasTls = hasTls;
@@ -50,6 +53,10 @@ final class EtcdConnection {
 
     ClusterAnswers cluster() {
         return cluster;
+    }
+
+    WaitingReplies replies() {
+        return replies;
     }
 
     EventLoop thread() {

@@ -13,6 +13,7 @@ final class EtcdPort implements OpenDoor {
     private final DoorContext node;
     private final KeyWatches watches;
     private final ClusterAnswers cluster;
+    private final WaitingReplies replies = new WaitingReplies();
 
     EtcdPort(DoorContext node) {
         this.node = node;
@@ -32,8 +33,8 @@ final class EtcdPort implements OpenDoor {
                             .orElse(""));
         }
         channel.pipeline()
-                .addLast(
-                        new ProtocolDetector(new EtcdConnection(node, watches, cluster, channel, client, tls != null)));
+                .addLast(new ProtocolDetector(
+                        new EtcdConnection(node, watches, cluster, replies, channel, client, tls != null)));
     }
 
     @Override

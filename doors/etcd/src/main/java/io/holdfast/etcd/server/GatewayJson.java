@@ -1,5 +1,7 @@
 package io.holdfast.etcd.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -14,9 +16,11 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.holdfast.etcd.keyspace.EtcdCode;
 import io.holdfast.etcd.keyspace.EtcdError;
+import io.netty.buffer.ByteBuf;
 import java.io.StringReader;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Converts messages to and from the JSON of etcd's gateway. Protobuf's own parser does not fit: if it ignores unknown
@@ -117,25 +121,39 @@ final class GatewayJson {
                         + "; it must be " + expected);
     }
 
-    /** {@return a message without the fields that have their default value, and with 64-bit numbers as strings} */
-    static JsonObject print(Message message) {
-        JsonObject json = new JsonObject();
-        message.getAllFields().forEach((field, value) -> json.add(field.getName(), printValue(value)));
-        return json;
+    /**
+     * Writes a message without the fields that have their default value, and with 64-bit numbers as strings. It builds
+     * no tree, which would need more than ten times the memory of a response with many small keys.
+     */
+    static ByteBuf print(Message message, ByteBuf out) {
+        String separator = "\"";
+        out.writeByte('{');
+        for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
+            out.writeCharSequence(separator + field.getKey().getName() + "\":", UTF_8);
+            printValue(field.getValue(), out);
+            separator = ",\"";
+        }
+        return out.writeByte('}');
     }
 
-    private static JsonElement printValue(Object value) {
-        return switch (value) {
-            case Message message -> print(message);
+    private static void printValue(Object value, ByteBuf out) {
+        switch (value) {
+            case Message message -> print(message, out);
             case List<?> list -> {
-                JsonArray array = new JsonArray();
-                list.forEach(it -> array.add(printValue(it)));
-                yield array;
+                out.writeByte('[');
+                for (int i = 0; i < list.size(); i++) {
+                    printValue(list.get(i), i == 0 ? out : out.writeByte(','));
+                }
+                out.writeByte(']');
             }
-            case ByteString bytes -> new JsonPrimitive(Base64.getEncoder().encodeToString(bytes.toByteArray()));
-            case EnumValueDescriptor name -> new JsonPrimitive(name.getName());
-            case Boolean flag -> new JsonPrimitive(flag);
-            default -> new JsonPrimitive(value.toString());
-        };
+            case ByteString bytes ->
+                out.writeByte('"')
+                        .writeBytes(Base64.getEncoder().encode(bytes.toByteArray()))
+                        .writeByte('"');
+            case String text -> out.writeCharSequence(new JsonPrimitive(text).toString(), UTF_8);
+            case EnumValueDescriptor name -> out.writeCharSequence("\"" + name.getName() + "\"", UTF_8);
+            case Boolean flag -> out.writeCharSequence(flag.toString(), UTF_8);
+            default -> out.writeCharSequence("\"" + value + "\"", UTF_8);
+        }
     }
 }

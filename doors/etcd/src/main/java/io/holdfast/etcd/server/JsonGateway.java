@@ -239,18 +239,19 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
             if (call == null) {
                 return;
             }
-            JsonObject response =
-                    GatewayJson.print(EtcdCall.parse(call.method().response().getParserForType(), encoded));
+            Message response = EtcdCall.parse(call.method().response().getParserForType(), encoded);
+            ByteBuf json = Unpooled.buffer();
             if (isStream()) {
-                sendChunk(wrapped("result", response));
+                json.writeCharSequence("{\"result\":", UTF_8);
+                sendChunk(GatewayJson.print(response, json).writeByte('}'));
             } else {
-                answer(HttpResponseStatus.OK, response);
+                answer(HttpResponseStatus.OK, GatewayJson.print(response, json));
             }
         }
 
-        private void sendChunk(JsonObject json) {
+        private void sendChunk(ByteBuf json) {
             startChunks();
-            ByteBuf line = bytes(json + "\n");
+            ByteBuf line = json.writeByte('\n');
             var unused = write(new DefaultHttpContent(line), line.readableBytes());
         }
 
@@ -277,14 +278,17 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
                 return;
             }
             if (error != null) {
-                sendChunk(streamError(error));
+                sendChunk(bytes(streamError(error)));
             }
             startChunks();
             finish(LastHttpContent.EMPTY_LAST_CONTENT, 0);
         }
 
         private void answer(HttpResponseStatus status, JsonObject json) {
-            ByteBuf text = bytes(json.toString());
+            answer(status, bytes(json));
+        }
+
+        private void answer(HttpResponseStatus status, ByteBuf text) {
             HttpResponse response = withHeaders(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, text));
             HttpUtil.setContentLength(response, text.readableBytes());
             finish(response, text.readableBytes());
@@ -318,8 +322,8 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    private static ByteBuf bytes(String text) {
-        return Unpooled.wrappedBuffer(text.getBytes(UTF_8));
+    private static ByteBuf bytes(JsonObject json) {
+        return Unpooled.buffer().writeBytes(json.toString().getBytes(UTF_8));
     }
 
     private static JsonObject wrapped(String name, JsonObject content) {

@@ -61,6 +61,11 @@ final class KeyWatch {
         return range;
     }
 
+    /** {@return the first revision that was not passed on} */
+    long next() {
+        return next;
+    }
+
     /** Continues soon. The watch has no unsent event before this revision. Any thread can call this. */
     void wake(long from) {
         try {
@@ -93,7 +98,8 @@ final class KeyWatch {
                     .filter(it -> range.contains(KeyRange.text(it.getKv().getKey())))
                     .toList();
             if (!events.isEmpty()) {
-                if (!call.isWritable()) {
+                // A call with one response holds nothing back, and is not told when its client has read.
+                if (call.method().streamsResponses() && !call.isWritable()) {
                     waitsForClient = true;
                     return;
                 }

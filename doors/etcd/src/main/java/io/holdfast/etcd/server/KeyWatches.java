@@ -80,11 +80,15 @@ final class KeyWatches {
         }
     }
 
-    /** {@return a revision up to which these watches have sent all events, and no later one; empty if one is behind} */
+    /**
+     * Returns a revision up to which these watches have sent all events, and no later one. It is empty if a watch is
+     * behind, or if this node has not reached the start of a watch: its client would resume too early and see events
+     * again.
+     */
     OptionalLong progress(Collection<KeyWatch> watches) {
         catchUp();
         synchronized (this) {
-            return watches.stream().allMatch(it -> parkedLike(it).contains(it))
+            return watches.stream().allMatch(it -> parkedLike(it).contains(it) && it.next() - 1 <= checked)
                     ? OptionalLong.of(checked)
                     : OptionalLong.empty();
         }

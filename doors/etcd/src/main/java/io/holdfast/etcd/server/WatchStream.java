@@ -33,7 +33,9 @@ final class WatchStream implements EtcdCall.Handler {
     /** More often than in etcd, because the history is shorter. */
     private static final int PROGRESS_SECONDS = 10;
 
-    private static final int PROGRESS_RETRY_MILLIS = 10;
+    // The pause doubles, because a watch can start in the far future.
+    private static final int MIN_PROGRESS_RETRY_MILLIS = 10;
+    private static final int MAX_PROGRESS_RETRY_MILLIS = 1_000;
 
     private final EtcdCall call;
     private final Map<Long, KeyWatch> watches = new LinkedHashMap<>();
@@ -197,17 +199,18 @@ final class WatchStream implements EtcdCall.Handler {
         boolean isFirst = progressWanted == 0;
         progressWanted = revision;
         if (isFirst) {
-            answerProgress();
+            answerProgress(MIN_PROGRESS_RETRY_MILLIS);
         }
     }
 
-    private void answerProgress() {
+    private void answerProgress(int retryMillis) {
         OptionalLong reached = call.connection().watches().progress(watches.values());
         if (reached.orElse(0) >= progressWanted) {
             progressWanted = 0;
             send(reached.orElseThrow(), WatchResponse.newBuilder().setWatchId(NO_WATCH));
         } else {
-            var unused = call.after(PROGRESS_RETRY_MILLIS, this::answerProgress);
+            var unused =
+                    call.after(retryMillis, () -> answerProgress(Math.min(2 * retryMillis, MAX_PROGRESS_RETRY_MILLIS)));
         }
     }
 

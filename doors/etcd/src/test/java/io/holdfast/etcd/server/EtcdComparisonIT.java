@@ -147,7 +147,7 @@ class EtcdComparisonIT {
         }
 
         private JsonElement call(String path, Message request) {
-            sent.add(path + " " + GatewayJson.print(request));
+            sent.add(path + " " + EtcdTestClient.print(request));
             JsonObject answer = client.call(path, request);
             if (answer.has("leader")) {
                 requests.leader =

@@ -16,21 +16,31 @@ import io.holdfast.etcd.v1.CampaignRequest;
 import io.holdfast.etcd.v1.CompactionRequest;
 import io.holdfast.etcd.v1.EmptyRequest;
 import io.holdfast.etcd.v1.EtcdCommand;
+import io.holdfast.etcd.v1.LeaderKey;
 import io.holdfast.etcd.v1.LeaderRequest;
 import io.holdfast.etcd.v1.LeaseGrantRequest;
 import io.holdfast.etcd.v1.LeaseId;
 import io.holdfast.etcd.v1.LockRequest;
+import io.holdfast.etcd.v1.ProclaimRequest;
 import io.holdfast.etcd.v1.PutRequest;
+import io.holdfast.etcd.v1.RangeRequest;
+import io.holdfast.etcd.v1.RequestOp;
+import io.holdfast.etcd.v1.TxnRequest;
 import io.holdfast.etcd.v1.WatchCancelRequest;
 import io.holdfast.etcd.v1.WatchCreateRequest;
 import io.holdfast.etcd.v1.WatchRequest;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -126,7 +136,66 @@ class EtcdPortTest {
         assertThat(campaign.next().has("leader")).isTrue();
     }
 
+    @Test
+    void a_leader_that_proclaims_without_its_lease_still_expires() {
+        grant(10);
+        long created = revision(client.call("lock/lock", lock(10)));
+        LeaderKey.Builder leader = LeaderKey.newBuilder().setKey(bytes("job/a")).setRev(created);
+
+        JsonObject response = client.call(
+                "election/proclaim",
+                ProclaimRequest.newBuilder().setLeader(leader).build());
+        node.passSeconds(60);
+
+        assertThat(response.keySet()).containsExactly("header");
+        assertThat(node.store.holders("job")).isEmpty();
+    }
+
+    @Test
+    void a_lock_call_behind_an_unread_response_is_answered() throws IOException {
+        grant(10);
+        putDirectly("key", "x".repeat(200_000));
+        node.apply(node.store.acquire("job", "java"));
+        try (Socket socket = new Socket()) {
+            socket.setReceiveBufferSize(4096);
+            socket.setSoTimeout(20_000);
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), node.port));
+            send(
+                    socket,
+                    "POST /v3/kv/txn",
+                    "",
+                    EtcdTestClient.print(manyRanges("key", 40)).toString());
+            assertThat(socket.getInputStream().read()).isEqualTo('H');
+            send(socket, "POST /v3/lock/lock", "Connection: close\r\n", "{\"name\":\"am9i\",\"lease\":10}");
+            until(() -> node.waiters() == 1 && node.door().hasSubscribers());
+
+            node.apply(node.store.release("job", "java"));
+            grant(11); // the port has had its turn
+
+            String responses = new String(socket.getInputStream().readAllBytes(), UTF_8);
+            assertThat(responses.substring(responses.length() - 100)).endsWith("\"key\":\"am9iL2E=\"}");
+        }
+    }
+
     // ---- watches
+
+    @Test
+    void progress_is_not_reported_before_the_start_of_a_watch() {
+        long start = revision(client.call("kv/put", put("other", ""))) + 10 * 65_536;
+        Responses watch = client.open(
+                "watch",
+                watch("key", start),
+                WatchRequest.newBuilder()
+                        .setProgressRequest(EmptyRequest.getDefaultInstance())
+                        .build());
+        watch.next();
+
+        for (int i = 0; i < 10; i++) {
+            client.call("kv/put", put("other", ""));
+        }
+
+        assertThat(revision(watch.next())).isGreaterThanOrEqualTo(start - 1);
+    }
 
     @Test
     void a_watch_sees_a_write_that_is_executed_before_the_watch_is_confirmed() {
@@ -268,6 +337,29 @@ class EtcdPortTest {
 
     // ---- bad input
 
+    @Test
+    void large_replies_do_not_pile_up_while_the_port_is_busy() {
+        putDirectly("key", "x".repeat(200_000));
+        AtomicInteger commands = new AtomicInteger();
+        CompletableFuture<Boolean> allAtOnce = new CompletableFuture<>();
+        node.beforeCommand = commands::incrementAndGet;
+        node.beforeReply = allAtOnce;
+        List<Responses> calls = Stream.generate(() -> client.open("kv/txn", manyRanges("key", 19)))
+                .limit(6)
+                .toList();
+        until(() -> commands.get() == 6);
+
+        node.timer().execute(() -> allAtOnce.complete(true));
+
+        List<JsonObject> errors = calls.stream()
+                .map(Responses::next)
+                .filter(it -> !it.has("header"))
+                .toList();
+        assertThat(errors).hasSize(1);
+        assertError(errors.getFirst(), EtcdError.TIMED_OUT);
+        assertThat(client.call("kv/txn", manyRanges("key", 1)).has("header")).isTrue();
+    }
+
     @ParameterizedTest
     @EnumSource
     void unknown_methods_and_large_requests_are_refused(Protocol protocol) {
@@ -330,12 +422,24 @@ class EtcdPortTest {
 
     private String http(String line, String headers, String body) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port)) {
-            socket.getOutputStream()
-                    .write((line + " HTTP/1.1\r\nConnection: close\r\n" + headers + "Content-Length: " + body.length()
-                                    + "\r\n\r\n" + body)
-                            .getBytes(UTF_8));
+            send(socket, line, "Connection: close\r\n" + headers, body);
             return new String(socket.getInputStream().readAllBytes(), UTF_8);
         }
+    }
+
+    private static void send(Socket socket, String line, String headers, String body) throws IOException {
+        socket.getOutputStream()
+                .write((line + " HTTP/1.1\r\n" + headers + "Content-Length: " + body.length() + "\r\n\r\n" + body)
+                        .getBytes(UTF_8));
+    }
+
+    private static TxnRequest manyRanges(String key, int count) {
+        RequestOp range = RequestOp.newBuilder()
+                .setRequestRange(RangeRequest.newBuilder().setKey(bytes(key)))
+                .build();
+        return TxnRequest.newBuilder()
+                .addAllSuccess(Collections.nCopies(count, range))
+                .build();
     }
 
     /** Starts a Lock call that waits behind a client of Holdfast. */

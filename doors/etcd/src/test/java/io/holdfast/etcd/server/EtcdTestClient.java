@@ -13,6 +13,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
+import io.netty.buffer.Unpooled;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -82,6 +83,12 @@ final class EtcdTestClient implements AutoCloseable {
         }
     }
 
+    static JsonObject print(Message message) {
+        return JsonParser.parseString(
+                        GatewayJson.print(message, Unpooled.buffer()).toString(UTF_8))
+                .getAsJsonObject();
+    }
+
     static JsonObject error(int code, String message) {
         JsonObject error = new JsonObject();
         error.addProperty("code", code);
@@ -104,7 +111,7 @@ final class EtcdTestClient implements AutoCloseable {
                 new ClientCall.Listener<>() {
                     @Override
                     public void onMessage(Message response) {
-                        received.add(GatewayJson.print(response));
+                        received.add(print(response));
                     }
 
                     @Override
@@ -138,7 +145,7 @@ final class EtcdTestClient implements AutoCloseable {
         metadata.forEach((name, value) ->
                 http.setRequestProperty(name.equals("token") ? "Authorization" : "Grpc-Metadata-" + name, value));
         byte[] body = Stream.of(requests)
-                .map(it -> GatewayJson.print(it).toString())
+                .map(it -> print(it).toString())
                 .collect(Collectors.joining())
                 .getBytes(UTF_8);
         http.setDoOutput(true);

@@ -58,6 +58,9 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     /** Runs before each command of a client, as if its entry came first in the log. */
     volatile Runnable beforeCommand = () -> {};
 
+    /** The replies to clients wait for this. */
+    volatile CompletableFuture<?> beforeReply = CompletableFuture.completedFuture(null);
+
     private final EventLoopGroup threads = new NioEventLoopGroup(1);
     private final OpenDoor door = new EtcdPort(this);
 
@@ -237,7 +240,9 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
         @Override
         public CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock) {
             beforeCommand.run();
-            CompletionStage<Bytes> reply = InMemoryNode.this.submit(command.apply(caller().orElseThrow()));
+            CompletionStage<Bytes> reply = InMemoryNode.this
+                    .submit(command.apply(caller().orElseThrow()))
+                    .thenCombine(beforeReply, (it, unused) -> it);
             return losesReplies ? CompletableFuture.failedFuture(new IllegalStateException("unknown")) : reply;
         }
 
