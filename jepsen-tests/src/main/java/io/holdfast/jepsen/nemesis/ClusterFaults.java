@@ -42,6 +42,7 @@ final class ClusterFaults {
                 var unused = targets.operator().admin().addMember(member, TIMEOUT);
             });
             return new Fault("added " + added.id(), () -> {
+                targets.heal(); // no other repair runs while this one waits for a majority
                 change(() -> {
                     var unused = targets.operator().admin().removeMember(added.id());
                 });
@@ -52,7 +53,7 @@ final class ClusterFaults {
         };
     }
 
-    /** Retries: other faults may prevent a change for a while. */
+    /** Retries: the effects of other faults may prevent a change for a while. */
     private static void change(MemberChange change) {
         Awaitility.await("a change of members")
                 .atMost(TIMEOUT)

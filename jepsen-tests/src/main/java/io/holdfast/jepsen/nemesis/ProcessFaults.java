@@ -15,7 +15,9 @@ final class ProcessFaults {
             List<NodeProcess> chosen = victims.among(targets, random);
             chosen.forEach(NodeProcess::kill);
             return new Fault("killed " + names(chosen), () -> {
-                chosen.stream().filter(node -> !node.isAlive()).forEach(NodeProcess::start);
+                targets.cluster().nodes().stream() // without a member that was removed meanwhile
+                        .filter(node -> chosen.contains(node) && !node.isAlive())
+                        .forEach(NodeProcess::start);
                 return chosen.size() + " nodes were down";
             });
         };
