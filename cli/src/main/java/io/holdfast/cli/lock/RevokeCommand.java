@@ -45,6 +45,7 @@ import picocli.CommandLine.Spec;
         })
 public final class RevokeCommand extends ClientCommand {
     private static final Duration LONGEST_LEASE = Duration.ofHours(24);
+    private static final String ETCD_LABEL = "etcd client";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -110,21 +111,29 @@ public final class RevokeCommand extends ClientCommand {
         };
     }
 
+    private void noteNextRenewal(Holder holder, Duration left) {
+        warning(holder, left, spec.commandLine().getParseResult().hasMatchedOption("--grace"))
+                .ifPresent(Printer::note);
+    }
+
     /**
      * Says how long the holder can continue without knowing of the revocation, unless the user has allowed for that.
      */
-    private void noteNextRenewal(Holder holder, Duration left) {
+    static Optional<String> warning(Holder holder, Duration left, boolean hasChosenGrace) {
+        if (holder.ownerLabel().equals(ETCD_LABEL)) {
+            return Optional.of("an etcd client is not told, because it loses its key and keeps its lease;"
+                    + " only the fencing token stops it");
+        }
         boolean isTooShort = left.compareTo(holder.remaining()) < 0;
-        if (!isTooShort && spec.commandLine().getParseResult().hasMatchedOption("--grace")) {
-            return;
+        if (!isTooShort && hasChosenGrace) {
+            return Optional.empty();
         }
         // Only a key of a client of another protocol can be without a lease.
         if (holder.remaining().compareTo(LONGEST_LEASE) > 0) {
-            Printer.note("the holder has no lease to renew and is not told; only the fencing token stops it");
-            return;
+            return Optional.of("the holder has no lease to renew and is not told; only the fencing token stops it");
         }
         Duration interval = holder.ttl().dividedBy(3);
-        Printer.note("the holder may continue until its next renewal: usually within "
+        return Optional.of("the holder may continue until its next renewal: usually within "
                 + Durations.text(interval.compareTo(holder.remaining()) < 0 ? interval : holder.remaining())
                 + ", and for " + Durations.text(holder.remaining()) + " if it does not renew"
                 + (isTooShort ? "; the next client can get the lock before that" : ""));
