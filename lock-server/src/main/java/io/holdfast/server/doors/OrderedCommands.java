@@ -78,6 +78,9 @@ final class OrderedCommands {
         @Nullable
         CompletableFuture<Bytes> localReply;
 
+        /** Cancels the wait for the reply of this node. */
+        volatile Runnable cancelWait = () -> {};
+
         boolean mayHaveHadEffect;
         OptionalLong repeatedSinceNanos = OptionalLong.empty();
 
@@ -86,6 +89,8 @@ final class OrderedCommands {
             this.command = command;
             this.context = context;
             this.isInLogOrder = isInLogOrder;
+            // Not later: a thread that adds a listener during the completion can run the door's, out of log order.
+            var unused = reply.whenComplete((any, failure) -> cancelWait.run());
         }
     }
 
@@ -217,7 +222,7 @@ final class OrderedCommands {
         if (pending.reply.isDone()) {
             return;
         }
-        Runnable cancel = path.after(RETRY_TIME, () -> {
+        pending.cancelWait = path.after(RETRY_TIME, () -> {
             Runnable fail;
             lock.lock();
             try {
@@ -228,7 +233,9 @@ final class OrderedCommands {
             }
             fail.run();
         });
-        var unused = pending.reply.whenComplete((reply, failure) -> cancel.run());
+        if (pending.reply.isDone()) {
+            pending.cancelWait.run();
+        }
     }
 
     /** Sends the waiting commands to the leader, unless earlier ones have no answer yet. */

@@ -72,6 +72,23 @@ class OrderedCommandsTest {
         assertThat(first).isCompletedWithValue(new RedisReply.Int(1));
     }
 
+    /** A thread that adds a listener while the future completes can run all its listeners, out of log order. */
+    @Test
+    void the_answer_of_the_leader_adds_no_listener_to_a_reply_in_log_order() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        CompletableFuture<Bytes> reply = path.commands
+                .submit(ReplicatedKeyspace.encode(List.of("INCR", "a")), Context.ROOT, true)
+                .toCompletableFuture();
+        int listeners = reply.getNumberOfDependents();
+
+        path.next().answer();
+
+        assertThat(reply.getNumberOfDependents()).isEqualTo(listeners);
+        assertThat(path.timers).hasSize(1);
+        reply.complete(new Bytes(""));
+        assertThat(path.timers).isEmpty();
+    }
+
     @Test
     void the_outcome_stays_unknown_if_this_node_skips_the_entry_or_no_leader_answers() {
         for (boolean hasLeader : new boolean[] {true, false}) {
