@@ -25,7 +25,8 @@ public interface DoorContext {
      * limit of requests apply, and it has no order with other commands. Any thread can call this.
      *
      * @param command the encoded command, at most {@link #maxCommandBytes}
-     * @return as {@link DoorClient#submit}; a failure does not affect other commands
+     * @return as {@link DoorClient#submit} after {@link DoorClient#replyInLogOrder}, so it fails if this node does not
+     *     apply the command in time; a failure does not affect other commands
      */
     CompletionStage<Bytes> submit(Bytes command);
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.jepsen.process.BadDisk;
 import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
@@ -50,7 +51,7 @@ class ZooKeeperClientsIT {
 
     @BeforeAll
     static void start(@TempDir Path folder) {
-        cluster = RealCluster.start(folder.resolve("cluster"), 3, JavaCommand.likeThisJvm());
+        cluster = RealCluster.start(folder.resolve("cluster"), 3, BadDisk.in(JavaCommand.likeThisJvm(), folder));
     }
 
     @AfterAll
@@ -182,6 +183,27 @@ class ZooKeeperClientsIT {
             assertThat(next).isEqualTo("changed");
             assertThat(frames.take()).isEqualTo("version " + (version + 1));
         }
+    }
+
+    @Test
+    void a_follower_that_applies_no_entries_does_not_keep_its_clients() throws Exception {
+        NodeProcess follower = cluster.followers().getFirst();
+        CuratorFramework curator =
+                CuratorFrameworkFactory.newClient(address(follower), 6_000, 6_000, new RetryForever(50));
+        opened.add(curator);
+        curator.start();
+        curator.checkExists().forPath("/");
+        List<ConnectionState> states = new CopyOnWriteArrayList<>();
+        curator.getConnectionStateListenable().addListener((client, state) -> states.add(state));
+
+        // A waiter at this node would not learn of its grant, and its pings would keep the lock.
+        BadDisk.stall(follower.folder());
+        try {
+            await().atMost(MAX_WAIT).untilAsserted(() -> assertThat(states).contains(ConnectionState.SUSPENDED));
+        } finally {
+            var unused = BadDisk.repair(follower.folder());
+        }
+        assertThat(cluster.catchUp(MAX_WAIT)).isEmpty();
     }
 
     @Test

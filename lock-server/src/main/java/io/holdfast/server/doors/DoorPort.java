@@ -112,7 +112,7 @@ public final class DoorPort implements AutoCloseable {
         public CompletionStage<Bytes> submit(Bytes command) {
             return endpoint.isTooNew()
                     ? CompletableFuture.completedFuture(DoorEndpoint.beingUpgraded(endpoint.door()))
-                    : new OrderedCommands(endpoint, new Object()).submit(command, LeaderRouter.OWN_REQUEST, false);
+                    : new OrderedCommands(endpoint, new Object()).submit(command, LeaderRouter.OWN_REQUEST, true);
         }
 
         @Override

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the pings of a node's clients, and handshakes without credentials, share a few commands a second. Thread safe.
+ *
+ * <p>A ping is answered only when this node has applied its renewal. A node that applies nothing sends no
+ * notifications, so its clients must leave it: a waiter would otherwise keep a lock of which it never learns.
  */
 final class SessionBatches {
     /** The shortest time between two batches. */
