@@ -37,7 +37,8 @@ record ConnectRequest(long seenZxid, int timeoutMillis, long session, String pas
         }
         byte[] random = new byte[PASSWORD_BYTES];
         RANDOM.nextBytes(random);
-        long id = RANDOM.nextLong(1L << 56, Long.MAX_VALUE);
+        // With 16 hex digits, a gate recognizes the id in the name of a node.
+        long id = RANDOM.nextLong(1L << 60, Long.MAX_VALUE);
         return new ConnectRequest(seenZxid, timeoutMillis, id, new String(random, ISO_8859_1), in.hasMore());
     }
 

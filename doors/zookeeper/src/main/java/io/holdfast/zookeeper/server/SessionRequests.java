@@ -165,8 +165,9 @@ final class SessionRequests {
             return null;
         }
         if (sender == null || !sender.caller.equals(caller)) {
+            // The tree refuses another principal, unless the session had none.
             if (sender != null
-                    && sender.caller.name().equals(caller.name())
+                    && (sender.caller.name().isEmpty() || sender.caller.name().equals(caller.name()))
                     && !caller.readable().containsAll(sender.caller.readable())) {
                 return null;
             }

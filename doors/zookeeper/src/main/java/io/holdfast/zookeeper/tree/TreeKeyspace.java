@@ -38,6 +38,9 @@ public final class TreeKeyspace implements HostedKeyspace {
     private static final int WORK_PER_STEP = 20;
     private static final int MAX_BYTES_FROM_HOLDER = 8 << 10;
 
+    /** After a reconnect, a client sends its credentials and its watches before it can release a lock. */
+    private static final int COMMANDS_TO_RESUME = 2;
+
     /** Creates the keyspace in a lock table. */
     public static final KeyspaceType TYPE = new KeyspaceType() {
         @Override
@@ -180,6 +183,9 @@ public final class TreeKeyspace implements HostedKeyspace {
                         case KeeperRequest.Delete delete ->
                             tree.ephemerals(it.session()).contains(delete.path());
                         case KeeperRequest.CloseSession close -> true;
+                        case KeeperRequest.Ping ping ->
+                            it.number() < COMMANDS_TO_RESUME
+                                    && !tree.ephemerals(it.session()).isEmpty();
                         default -> false;
                     };
             };

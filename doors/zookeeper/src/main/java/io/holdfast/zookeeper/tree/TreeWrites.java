@@ -200,7 +200,7 @@ final class TreeWrites {
         unless(ZnodePaths.isValid(request.path()), KeeperError.BAD_ARGUMENTS);
         unless(access.canWrite(request.path()) && !isSystem(request.path()), KeeperError.NO_AUTH);
         Znode node = withVersion(request.path(), request.version());
-        unless(node.kind() != Znode.Kind.GATE, KeeperError.NO_AUTH);
+        unless(canChange(node), KeeperError.NO_AUTH);
         return update.setData(node, request.data());
     }
 
@@ -210,15 +210,15 @@ final class TreeWrites {
         unless(access.canWrite(path), KeeperError.NO_AUTH);
         Znode node = withVersion(path, request.version());
         unless(node.children().count() == 0, KeeperError.NOT_EMPTY);
-        unless(node.kind() != Znode.Kind.GATE && !isOfOtherCaller(node), KeeperError.NO_AUTH);
+        unless(canChange(node), KeeperError.NO_AUTH);
         claims.delete(node);
         return node;
     }
 
-    /** Deleting the ephemeral node of another principal would revoke its lock. */
-    private boolean isOfOtherCaller(Znode node) {
+    /** A change of another principal's ephemeral node would revoke its lock, or replace the value that it publishes. */
+    private boolean canChange(Znode node) {
         TreeSession owner = access.isAdministrator() ? null : sessions.get(node.session());
-        return owner != null && !owner.caller.equals(access.caller());
+        return node.kind() != Znode.Kind.GATE && (owner == null || owner.caller.equals(access.caller()));
     }
 
     private Znode create(KeeperRequest.Create request) {
@@ -289,7 +289,9 @@ final class TreeWrites {
 
     /** Creates an ephemeral node that is not sequential. It holds the lock with its own name, and does not wait. */
     private Znode createHolder(String path, @Nullable String data) {
-        Optional<Znode.Claim> joined = LockNodeNames.writerSuffixOf(path).flatMap(suffix -> ownWriter(path, suffix));
+        Optional<Znode.Claim> joined = LockNodeNames.writerSuffixOf(path)
+                .flatMap(suffix -> LockNodeNames.lockAt(ZnodePaths.parentOf(path))
+                        .map(written -> ownWriter(path, suffix, written)));
         LockName lock = LockNodeNames.lockAt(path).orElse(null);
         if (joined.isPresent() || lock == null) {
             return addEphemeral(path, data, joined.orElse(null));
@@ -308,8 +310,12 @@ final class TreeWrites {
         throw new KeeperFailure(KeeperError.NODE_EXISTS);
     }
 
-    /** {@return the granted claim of the session's node beside a path, whose name has this end} */
-    private Optional<Znode.Claim> ownWriter(String path, String suffix) {
+    /**
+     * {@return the session's hold of a lock, by a node beside the path whose name has this end} Fails if there is none:
+     * a Curator writer that has lost its lock does not know it, and would read with a greater token than the new
+     * holder.
+     */
+    private Znode.Claim ownWriter(String path, String suffix, LockName lock) {
         String start = path.substring(0, path.lastIndexOf('/') + 1);
         for (String own : tree.ephemerals(session.id).tailSet(start)) {
             budget.chargeWork(1 + own.length() / 64);
@@ -319,12 +325,12 @@ final class TreeWrites {
             Znode.Claim claim = own.endsWith(suffix) && own.lastIndexOf('/') < start.length()
                     ? tree.existing(own).claim()
                     : null;
-            if (claim != null && claim.token() != 0) {
+            if (claim != null && claim.token() != 0 && claim.lock().equals(lock)) {
                 unless(tree.claimedBy(claim.owner()).size() < MAX_NODES_PER_CLAIM, KeeperError.SYSTEM_ERROR);
-                return Optional.of(claim);
+                return claim;
             }
         }
-        return Optional.empty();
+        throw new KeeperFailure(KeeperError.NO_AUTH);
     }
 
     private Znode.Claim newClaim(LockName lock, HoldMode mode) {

@@ -2,6 +2,7 @@ package io.holdfast.zookeeper.server;
 
 import static io.holdfast.zookeeper.protocol.KeeperError.AUTH_FAILED;
 import static io.holdfast.zookeeper.protocol.KeeperError.NO_AUTH;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.apache.zookeeper.CreateMode.CONTAINER;
 import static org.apache.zookeeper.CreateMode.EPHEMERAL;
 import static org.apache.zookeeper.CreateMode.EPHEMERAL_SEQUENTIAL;
@@ -13,11 +14,14 @@ import io.holdfast.zookeeper.tree.SessionStep;
 import io.holdfast.zookeeper.tree.TreeCommand;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.proto.AddWatchRequest;
+import org.apache.zookeeper.proto.AuthPacket;
 import org.apache.zookeeper.proto.GetChildrenRequest;
+import org.apache.zookeeper.proto.SetWatches;
 import org.apache.zookeeper.proto.SetWatches2;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -99,6 +103,15 @@ class KeeperPermissionsTest {
     }
 
     @Test
+    void only_an_administrator_changes_the_data_and_the_token_of_another_principal() {
+        WireClient shop = holder();
+
+        assertThat(as("mail").setData("/orders/1", new byte[1])).isEqualTo(NO_AUTH);
+        assertThat(as("ops").setData("/orders/1", new byte[1])).isZero();
+        assertThat(shop.setData("/orders/1", new byte[1])).isZero();
+    }
+
+    @Test
     void a_gate_hides_the_id_of_the_other_owner() {
         node.acquire("orders/2", "secret");
         WireClient shop = holder();
@@ -148,6 +161,40 @@ class KeeperPermissionsTest {
         shop.send(OpCode.ping);
 
         assertThat(shop.isOpen()).isFalse();
+    }
+
+    @Test
+    void watches_from_before_the_first_access_token_do_not_pass_to_a_principal() {
+        node.principals.clear();
+        WireClient early = WireClient.of(node);
+        early.call(OpCode.addWatch, new AddWatchRequest("/", 1));
+        createPrincipals();
+
+        early.send(OpCode.auth, new AuthPacket(0, "digest", "shop:shop-token".getBytes(UTF_8)));
+        var unused = early.receive();
+        as("ops").create("/stock", PERSISTENT);
+
+        assertThat(early.takeEvents()).isEmpty();
+        assertThat(early.resume(node).auth("shop:shop-token")).isZero();
+    }
+
+    @Test
+    void the_credentials_and_watches_of_a_holder_that_reconnects_have_priority_and_later_ones_do_not() {
+        WireClient moved = holder().resume(node);
+        List<Boolean> hasPriority = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            node.isStopped = true;
+            if (i == 0) {
+                moved.send(OpCode.auth, new AuthPacket(0, "digest", "shop:shop-token".getBytes(UTF_8)));
+            } else {
+                moved.send(OpCode.setWatches, new SetWatches(0, List.of(), List.of(), List.of()));
+            }
+            hasPriority.add(node.keyspace().isFromHolder(node.log.getFirst().command()));
+            node.isStopped = false;
+            assertThat(moved.receive()).isPresent();
+        }
+
+        assertThat(hasPriority).containsExactly(true, true, false);
     }
 
     @Test

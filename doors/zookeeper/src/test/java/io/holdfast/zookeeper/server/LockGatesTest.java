@@ -125,6 +125,41 @@ class LockGatesTest {
     }
 
     @Test
+    void a_writer_that_has_lost_its_lock_gets_no_read_lock_and_no_new_token() {
+        client.create("/job/a-__WRIT__", EPHEMERAL_SEQUENTIAL);
+        node.acquire("job", "java");
+        node.apply(new Command.Revoke(new LockName("job"), holder("job").token(), node.request(), 0, "test", "ops"));
+
+        assertThat(client.tryCreate("/job/b-__READ__0000000000", EPHEMERAL)).isEqualTo(NO_AUTH);
+
+        assertThat(client.children("/job")).isEmpty();
+        assertThat(holder("job").owner()).hasToString("java");
+    }
+
+    @Test
+    void a_reader_does_not_join_the_hold_of_another_lock() {
+        client.create("/job/a-__WRIT__0000000000", EPHEMERAL);
+
+        assertThat(client.tryCreate("/job/b-__READ__0000000000", EPHEMERAL)).isEqualTo(NO_AUTH);
+    }
+
+    @Test
+    void a_recipe_that_names_its_node_after_its_session_does_not_take_a_gate_for_its_own() {
+        node.acquire("job", "java");
+        for (int i = 0; i < 100; i++) {
+            WireClient waiter = WireClient.of(node);
+            String prefix = Long.toHexString(waiter.session.getSessionId()) + "-";
+            String own = waiter.create("/job/" + prefix, EPHEMERAL_SEQUENTIAL);
+
+            assertThat(waiter.children("/job"))
+                    .filteredOn(it -> it.startsWith(prefix))
+                    .hasSize(1);
+            waiter.delete(own);
+            waiter.disconnect();
+        }
+    }
+
+    @Test
     void the_lease_of_a_semaphore_mutex_excludes_other_clients_including_readers() {
         client.create("/job/leases", PERSISTENT);
         node.acquire("job", "reader", HoldTerms.SHARED);

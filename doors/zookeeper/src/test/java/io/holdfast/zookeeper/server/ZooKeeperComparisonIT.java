@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.server;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedInputStream;
@@ -133,6 +134,14 @@ class ZooKeeperComparisonIT {
             this.server = server;
         }
 
+        /** Unlike ZooKeeper, the door refuses the read node of a writer that does not hold its lock. */
+        private RandomRequests.Call nextComparable() {
+            RandomRequests.Call call = requests.next();
+            return new String(WireClient.frame(call.request()), ISO_8859_1).contains("__READ__0")
+                    ? nextComparable()
+                    : call;
+        }
+
         List<String> run() throws Exception {
             clients.add(open());
             clients.add(open());
@@ -151,7 +160,7 @@ class ZooKeeperComparisonIT {
                         lines.add(index + " setWatches " + takeEvents(client));
                     }
                     default -> {
-                        RandomRequests.Call call = requests.next();
+                        RandomRequests.Call call = nextComparable();
                         WireClient.Reply reply = note(client.call(call.opCode(), call.request()));
                         String body = reply.error() != 0 || call.response() == null
                                 ? reply.body().remaining() + " bytes"
