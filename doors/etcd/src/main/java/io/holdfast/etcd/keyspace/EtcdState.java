@@ -1,5 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.holdfast.core.model.Bytes;
@@ -13,6 +14,7 @@ import io.holdfast.etcd.v1.StoredKeyValue.Role;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
@@ -34,7 +36,7 @@ final class EtcdState {
     static final int MAX_REVISIONS = 20_000;
     static final long MAX_HISTORY_BYTES = 16L << 20;
 
-    /** A larger revision is not kept, because it would be one snapshot record and one response to each watch. */
+    /** The events of a larger revision are not kept: they would be one snapshot record and one response to a watch. */
     static final int MAX_REVISION_BYTES = 4 << 20;
 
     // Upper estimates of the heap, with indexes and the copy that a snapshot makes.
@@ -184,14 +186,21 @@ final class EtcdState {
     /** Adds the next revision, and drops the oldest ones above the limits. */
     void append(HistoryRecord next) {
         raiseRevision(next.getRevision());
-        if (next.getSerializedSize() > MAX_REVISION_BYTES) {
-            dropThrough(next.getRevision());
-            return;
-        }
-        setHistory(next.getRevision(), next);
+        setHistory(next.getRevision(), next.getSerializedSize() > MAX_REVISION_BYTES ? withoutEvents(next) : next);
         while (history.size() > MAX_REVISIONS || historyBytes > MAX_HISTORY_BYTES) {
             dropThrough(history.firstKey());
         }
+    }
+
+    /** Keeps the range of the keys, so that watches of other keys continue. */
+    private static HistoryRecord withoutEvents(HistoryRecord revision) {
+        List<ByteString> keys =
+                revision.getEventsList().stream().map(it -> it.getKv().getKey()).toList();
+        return HistoryRecord.newBuilder()
+                .setRevision(revision.getRevision())
+                .setFirstOmitted(Collections.min(keys, ByteString.unsignedLexicographicalComparator()))
+                .setLastOmitted(Collections.max(keys, ByteString.unsignedLexicographicalComparator()))
+                .build();
     }
 
     void raiseRevision(long revision) {
@@ -230,7 +239,10 @@ final class EtcdState {
         if (revision == null) {
             return 0;
         }
-        long sum = REVISION_BYTES;
+        long sum = REVISION_BYTES
+                + 2L
+                        * (revision.getFirstOmitted().size()
+                                + revision.getLastOmitted().size());
         for (KeyEvent event : revision.getEventsList()) {
             sum += EVENT_BYTES + 2L * event.getSerializedSize();
         }

@@ -3,6 +3,7 @@ package io.holdfast.etcd.keyspace;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.etcd.v1.HistoryRecord;
 import java.util.Collections;
 import java.util.NavigableMap;
 import java.util.SortedMap;
@@ -60,6 +61,13 @@ public record KeyRange(String start, @Nullable String end) {
 
     public boolean contains(KeyRange other) {
         return contains(other.start) && (end == null || (other.end != null && other.end.compareTo(end) <= 0));
+    }
+
+    /** {@return whether a revision whose events are not stored can have changed a key of this range} */
+    public boolean lacksEventsOf(HistoryRecord revision) {
+        return !revision.getLastOmitted().isEmpty()
+                && start.compareTo(text(revision.getLastOmitted())) <= 0
+                && (end == null || text(revision.getFirstOmitted()).compareTo(end) < 0);
     }
 
     /** {@return a view of the entries in this range} */

@@ -142,6 +142,12 @@ final class KeyReads {
         }
         for (HistoryRecord later :
                 request.state().historyFrom(revision + 1).descendingMap().values()) {
+            request.budget()
+                    .chargeScan(later.getFirstOmitted().size()
+                            + later.getLastOmitted().size());
+            if (range.lacksEventsOf(later)) {
+                throw EtcdError.COMPACTED.exception();
+            }
             for (KeyEvent event : later.getEventsList().reversed()) {
                 revert(
                         found,

@@ -94,6 +94,11 @@ final class KeyWatch {
             return;
         }
         for (HistoryRecord revision : history.revisions()) {
+            if (range.lacksEventsOf(revision)) {
+                close();
+                onCompacted.accept(revision.getRevision() + 1);
+                return;
+            }
             List<KeyEvent> events = revision.getEventsList().stream()
                     .filter(it -> range.contains(KeyRange.text(it.getKv().getKey())))
                     .toList();

@@ -128,11 +128,12 @@ final class KeyWatches {
 
     private void wake(long from, EtcdKeyspace.History history) {
         if (from <= history.dropped()) {
-            List<KeyWatch> all = new ArrayList<>(parkedRanges);
-            parkedByKey.values().forEach(all::addAll);
-            wake(all, from);
+            wakeAll(from);
         }
         for (HistoryRecord revision : history.revisions()) {
+            if (!revision.getLastOmitted().isEmpty()) {
+                wakeAll(revision.getRevision());
+            }
             for (KeyEvent event : revision.getEventsList()) {
                 String key = KeyRange.text(event.getKv().getKey());
                 List<KeyWatch> affected = new ArrayList<>(parkedByKey.getOrDefault(key, Set.of()));
@@ -145,6 +146,12 @@ final class KeyWatches {
             }
         }
         checked = Math.max(checked, history.through());
+    }
+
+    private void wakeAll(long from) {
+        List<KeyWatch> all = new ArrayList<>(parkedRanges);
+        parkedByKey.values().forEach(all::addAll);
+        wake(all, from);
     }
 
     private void wake(List<KeyWatch> watches, long from) {

@@ -14,6 +14,7 @@ import io.holdfast.etcd.server.EtcdTestClient.Responses;
 import io.holdfast.etcd.v1.AuthenticateRequest;
 import io.holdfast.etcd.v1.CampaignRequest;
 import io.holdfast.etcd.v1.CompactionRequest;
+import io.holdfast.etcd.v1.DeleteRangeRequest;
 import io.holdfast.etcd.v1.EmptyRequest;
 import io.holdfast.etcd.v1.EtcdCommand;
 import io.holdfast.etcd.v1.LeaderKey;
@@ -178,6 +179,33 @@ class EtcdPortTest {
     }
 
     // ---- watches
+
+    @Test
+    void a_revision_that_is_too_large_for_the_history_ends_only_the_watches_of_its_keys() {
+        long first = revision(client.call("kv/put", put("key", "old")));
+        for (int i = 10; i < 32; i++) {
+            putDirectly("large/" + i, "x".repeat(200_000));
+        }
+        Responses other = client.open("watch", watch("key", 0));
+        Responses affected = client.open("watch", watch("large/31", 0));
+        other.next();
+        affected.next();
+
+        client.call(
+                "kv/deleterange",
+                DeleteRangeRequest.newBuilder()
+                        .setKey(bytes("large/"))
+                        .setRangeEnd(bytes("large0"))
+                        .build());
+        putDirectly("key", "");
+
+        assertThat(other.next().keySet()).contains("events");
+        assertThat(affected.next().keySet()).contains("canceled", "compact_revision");
+        RangeRequest.Builder earlier = RangeRequest.newBuilder().setRevision(first);
+        assertThat(client.call("kv/range", earlier.setKey(bytes("key")).build()).toString())
+                .contains("b2xk");
+        assertError(client.call("kv/range", earlier.setKey(bytes("large/10")).build()), EtcdError.COMPACTED);
+    }
 
     @Test
     void progress_is_not_reported_before_the_start_of_a_watch() {
