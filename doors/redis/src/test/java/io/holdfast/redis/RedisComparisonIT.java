@@ -98,7 +98,8 @@ class RedisComparisonIT {
         Keyspace keyspace = new Keyspace(LIMITS, new TokenCounter(0).withRealClock());
         keyspace.execute(0, List.of("holdfast.notifications", "KAn"), Budget.strict());
         Keyspace.Result actual = keyspace.execute(0, RedisTable.transaction(commands), Budget.strict());
-        if (actual.reply() instanceof RedisReply.ErrorReply error && error.text().contains("units of work")) {
+        if (actual.reply() instanceof RedisReply.ErrorReply error
+                && error.text().contains("units of work")) {
             System.out.println("Not compared, because Redis has no budget: " + error.text());
             return "";
         }

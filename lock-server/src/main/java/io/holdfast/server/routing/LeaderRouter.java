@@ -174,7 +174,7 @@ public final class LeaderRouter {
     /** Sends a request of this node itself to another member, whether that leads or not. */
     public <Q, A> CompletionStage<A> ask(
             Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
-        return peers.forward(member, method, request, timeout, peers.access().confirm(OWN_REQUEST));
+        return peers.ask(member, method, request, timeout, peers.access().confirm(OWN_REQUEST));
     }
 
     /** Answers a call with a result of this node. */

@@ -160,11 +160,7 @@ public final class PeerForwarder implements AutoCloseable {
             Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {
         Peer peer = peer(member);
         Forwarded<A> forwarded = new Forwarded<>(member);
-        ClientCall<Q, A> call = ClientInterceptors.intercept(peer.channel(), marker(member))
-                .newCall(
-                        method,
-                        options.withDeadlineAfter(timeLeft.toNanos(), TimeUnit.NANOSECONDS)
-                                .withStreamTracerFactory(forwarded));
+        ClientCall<Q, A> call = newCall(member, method, timeLeft, options.withStreamTracerFactory(forwarded));
         peer.start(call, () -> ClientCalls.asyncUnaryCall(call, request, forwarded));
         return forwarded.response.whenComplete((response, failure) -> {
             peer.calls.remove(call);
@@ -174,6 +170,21 @@ public final class PeerForwarder implements AutoCloseable {
                 cluster.reportWrongPeer(String.valueOf(refusal.getStatus().getDescription()));
             }
         });
+    }
+
+    /** Like {@link #forward}, for a request to this very member. A change of leader does not cancel it. */
+    <Q, A> CompletionStage<A> ask(
+            Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {
+        Forwarded<A> asked = new Forwarded<>(member);
+        ClientCalls.asyncUnaryCall(
+                newCall(member, method, timeLeft, options.withStreamTracerFactory(asked)), request, asked);
+        return asked.response;
+    }
+
+    private <Q, A> ClientCall<Q, A> newCall(
+            Cluster.Member member, MethodDescriptor<Q, A> method, Duration timeLeft, CallOptions options) {
+        return ClientInterceptors.intercept(peer(member).channel(), marker(member))
+                .newCall(method, options.withDeadlineAfter(timeLeft.toNanos(), TimeUnit.NANOSECONDS));
     }
 
     /**
