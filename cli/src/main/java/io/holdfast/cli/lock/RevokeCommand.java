@@ -46,6 +46,7 @@ import picocli.CommandLine.Spec;
 public final class RevokeCommand extends ClientCommand {
     private static final Duration LONGEST_LEASE = Duration.ofHours(24);
     private static final String ETCD_LABEL = "etcd client";
+    private static final String ZOOKEEPER_LABEL = "ZooKeeper client";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -123,6 +124,11 @@ public final class RevokeCommand extends ClientCommand {
         if (holder.ownerLabel().equals(ETCD_LABEL)) {
             return Optional.of("an etcd client is not told, because it loses its key and keeps its lease;"
                     + " only the fencing token stops it");
+        }
+        if (holder.ownerLabel().equals(ZOOKEEPER_LABEL)) {
+            return Optional.of(
+                    "a ZooKeeper client loses its node and keeps its session, so only a revocable Curator lock"
+                            + " notices this; the fencing token stops all others");
         }
         boolean isTooShort = left.compareTo(holder.remaining()) < 0;
         if (!isTooShort && hasChosenGrace) {

@@ -20,6 +20,12 @@ class RevokeCommandTest {
                 .hasValueSatisfying(it -> assertThat(it).contains("is not told"));
     }
 
+    @Test
+    void the_warning_about_a_zookeeper_client_promises_no_notice_at_a_renewal() {
+        assertThat(RevokeCommand.warning(holder("ZooKeeper client"), TTL.multipliedBy(2), true))
+                .hasValueSatisfying(it -> assertThat(it).contains("keeps its session"));
+    }
+
     private static Holder holder(String label) {
         return new Holder("job", "a", false, label, 1, 1, TTL, Duration.ZERO, TTL, Terms.PLAIN, Optional.empty());
     }
