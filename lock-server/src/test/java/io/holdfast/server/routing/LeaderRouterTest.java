@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.CallOptions;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.grpc.Requests;
 import io.holdfast.server.grpc.TestDoor;
@@ -21,11 +23,14 @@ import io.holdfast.v1.GetLockResponse;
 import io.holdfast.v1.ListNodeStatusesRequest;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.MemberStatus;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.nio.NioEventLoopGroup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -276,6 +281,30 @@ class LeaderRouterTest {
         open.complete(new Answer<>(new Outcome.Held(Optional.empty()), 1, 1));
 
         assertThat(answer.get(20, TimeUnit.SECONDS).hasNotGranted()).isTrue();
+    }
+
+    @Test
+    void a_request_for_one_member_continues_when_another_one_becomes_leader() throws Exception {
+        EventLoopGroup threads = new NioEventLoopGroup(1);
+        try (PeerForwarder peers =
+                new PeerForwarder("n2", follower.cluster, Duration.ZERO, threads, DoorSecurity.NONE)) {
+            CompletableFuture<Answer<Outcome>> open = leader.store.answerNextLater();
+            CompletionStage<AcquireResponse> answer = peers.ask(
+                    leader.member(),
+                    LockServiceGrpc.getAcquireMethod(),
+                    Requests.acquire("a", "A").build(),
+                    Duration.ofMinutes(1),
+                    CallOptions.DEFAULT);
+            await().until(() -> leader.store.commandCount() == 1);
+
+            peers.followLeader(new Cluster.Member("n3", "127.0.0.1:1", "127.0.0.1:2"));
+            open.complete(new Answer<>(new Outcome.Held(Optional.empty()), 1, 1));
+
+            assertThat(answer.toCompletableFuture().get(20, TimeUnit.SECONDS).hasNotGranted())
+                    .isTrue();
+        } finally {
+            threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+        }
     }
 
     @Test
