@@ -271,10 +271,6 @@ etcd:
 
 # Settings of the port for ZooKeeper clients (bind.zookeeper).
 zookeeper:
-  # The address of this node that ZooKeeper clients get when they ask for the nodes of the cluster. auto is
-  # bind.zookeeper, with the host of this member's client address in place of 0.0.0.0.
-  # Default: auto. Allowed: host:port, with a port of 1 to 65535, or auto.
-  advertise: auto
   # Maximum number of connections of ZooKeeper clients; more are closed at once.
   # Default: 10000. Allowed: 1 to 1000000.
   max-connections: 10000

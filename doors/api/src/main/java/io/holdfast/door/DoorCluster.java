@@ -10,9 +10,6 @@ public interface DoorCluster {
     /** {@return the name of the cluster in the configuration} */
     String name();
 
-    /** {@return the random id of the cluster; empty while this node does not know it} */
-    String id();
-
     /** {@return the id of this node} */
     String nodeId();
 
@@ -47,7 +44,8 @@ public interface DoorCluster {
      * A member of the cluster.
      *
      * @param id its node id
-     * @param address where it serves the clients of this door, unresolved; empty if it does not, or has never answered
+     * @param address where it serves the clients of this door, unresolved; empty if it does not, if it has never
+     *     answered, or if the door does not {@linkplain FrontDoor#announcesNodes announce nodes}
      * @param isServing whether it has answered, and can serve clients
      * @param appliedIndex the last log entry that it has applied, as far as known
      */

@@ -26,6 +26,14 @@ public interface FrontDoor {
     /** {@return the distance from the client port of a local node to this door's port: 20, or 40 or more, in tens} */
     int portOffset();
 
+    /**
+     * {@return whether clients can ask for the addresses of the nodes} The door then has the key
+     * {@code NAME.advertise}.
+     */
+    default boolean announcesNodes() {
+        return false;
+    }
+
     /** {@return the other configuration keys of this door} */
     default List<DoorSetting<?>> settings() {
         return List.of();

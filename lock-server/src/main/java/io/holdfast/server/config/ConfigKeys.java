@@ -238,7 +238,9 @@ public final class ConfigKeys {
         List<ConfigKey<?>> all = new ArrayList<>(DECLARED);
         for (FrontDoor door : doors) {
             all.add(all.indexOf(BIND_HTTP), bind(door));
-            all.add(advertise(door));
+            if (door.announcesNodes()) {
+                all.add(advertise(door));
+            }
             all.add(maxConnections(door));
             door.settings().forEach(setting -> all.add(of(door, setting)));
         }

@@ -115,7 +115,7 @@ public final class DoorMembers implements BindableService {
 
     /** Must be called about every 250 ms while a door has a port. */
     public void poll() {
-        var unusedResult = checkServing();
+        var unusedServing = checkServing();
         long now = System.nanoTime();
         boolean hasGaps = others.isEmpty() || others.values().stream().anyMatch(it -> it.servingSince() == NOT_SERVING);
         long interval = hasGaps || now - neededAtNanos < BUSY_NANOS ? BUSY_INTERVAL_NANOS : IDLE_INTERVAL_NANOS;
@@ -190,6 +190,7 @@ public final class DoorMembers implements BindableService {
     /** A door that listens on all interfaces has the host of the node's client address. */
     private Optional<HostPort> address(ServerConfig settings, FrontDoor door) {
         return settings.get(ConfigKeys.bind(door))
+                .filter(bind -> door.announcesNodes())
                 .map(bind -> settings.get(ConfigKeys.advertise(door))
                         .or(() -> settings.members().stream()
                                 .filter(member -> member.id().equals(nodeId) && ANY_HOST.contains(bind.host()))
@@ -215,11 +216,6 @@ public final class DoorMembers implements BindableService {
         @Override
         public String name() {
             return config.map(ServerConfig::cluster).orElse("");
-        }
-
-        @Override
-        public String id() {
-            return cluster.clusterId();
         }
 
         @Override

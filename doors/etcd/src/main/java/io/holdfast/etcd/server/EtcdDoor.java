@@ -25,6 +25,11 @@ public final class EtcdDoor implements FrontDoor {
     }
 
     @Override
+    public boolean announcesNodes() {
+        return true;
+    }
+
+    @Override
     public int portOffset() {
         return 50;
     }

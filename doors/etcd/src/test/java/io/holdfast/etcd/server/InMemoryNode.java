@@ -144,11 +144,6 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     }
 
     @Override
-    public String id() {
-        return "";
-    }
-
-    @Override
     public String nodeId() {
         return "n1";
     }

@@ -51,6 +51,11 @@ public final class RedisDoor implements FrontDoor {
     }
 
     @Override
+    public boolean announcesNodes() {
+        return true;
+    }
+
+    @Override
     public int portOffset() {
         return 20;
     }

@@ -136,11 +136,6 @@ class NodeReplicationTest {
         }
 
         @Override
-        public String id() {
-            return "";
-        }
-
-        @Override
         public String nodeId() {
             return "n2";
         }
