@@ -35,7 +35,10 @@ public final class FeatureLevel {
     /** From this feature level on, keyspaces are told about changes of the lock table. */
     public static final int LOCK_CHANGES = 6;
 
-    /** From this feature level on, Redis clients have all of Lua, the time of day, sets, databases and waiting. */
+    /**
+     * From this feature level on, Redis clients have functions and libraries in Lua, the time of day, sets, databases
+     * and waiting.
+     */
     public static final int REDIS_LIBRARIES = 6;
 
     /** From this feature level on, the store contains the keys and leases of etcd clients. */
