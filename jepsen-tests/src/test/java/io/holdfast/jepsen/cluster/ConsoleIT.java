@@ -62,6 +62,9 @@ import org.openqa.selenium.chrome.ChromeOptions;
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class ConsoleIT {
+    /** The console adds the date to a time of another day. */
+    private static final String TIME = "(\\d+ \\w+ )?\\d\\d:\\d\\d:\\d\\d \\S+";
+
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Path SCREENSHOTS = Path.of("target", "console");
     private static final Dimension WINDOW = new Dimension(1280, 900);
@@ -232,8 +235,8 @@ final class ConsoleIT {
         awaitText("its lease expired");
 
         assertThat(text())
-                .containsPattern("Held by worker-13 since \\d\\d:\\d\\d:\\d\\d \\S+ \\(") // who holds it, since when?
-                .containsPattern("The lease ends at \\d\\d:\\d\\d:\\d\\d \\S+ unless the holder renews it")
+                .containsPattern("Held by worker-13 since " + TIME + " \\(") // who holds it, since when?
+                .containsPattern("The lease ends at " + TIME + " unless the holder renews it")
                 .containsSubsequence("Queue (3)", "importer-", "importer-", "importer-") // who waits for it?
                 .containsSubsequence("Earlier holders", "importer-3", "its lease expired"); // who held it before?
     }
