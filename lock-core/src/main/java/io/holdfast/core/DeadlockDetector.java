@@ -70,7 +70,7 @@ final class DeadlockDetector {
     /** Returns the wait-for graph of the whole store, up to a number of edges. */
     WaitForGraph graph(int maxEdges) {
         List<WaitForEdge> edges = new ArrayList<>();
-        for (Lock lock : state.locks.values()) {
+        for (Lock lock : state.locks.sorted().values()) {
             LeaseState ahead = null;
             for (QueuedWaiter waiter : lock.queue.all()) {
                 if (ahead != null) {

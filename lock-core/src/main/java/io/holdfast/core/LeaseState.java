@@ -310,8 +310,7 @@ abstract sealed class LeaseState extends Expirable {
      * granted.
      */
     static sealed class OfHold extends LeaseState {
-        /** Only the id, which saves an object for each lease. */
-        private final String ownerId;
+        private final LeaseOwner.OneShot owner;
         /** Set if there is exactly one hold, which is the usual case and needs no list. */
         private @Nullable Hold only;
 
@@ -326,12 +325,12 @@ abstract sealed class LeaseState extends Expirable {
                 String label,
                 String principal) {
             super(sequence, deadlineNanos, ttlNanos, label, principal);
-            this.ownerId = owner.id();
+            this.owner = owner;
         }
 
         @Override
         LeaseOwner.OneShot owner() {
-            return new LeaseOwner.OneShot(ownerId);
+            return owner;
         }
 
         @Override
@@ -346,7 +345,7 @@ abstract sealed class LeaseState extends Expirable {
 
         @Override
         int bytesInRecord() {
-            return HeapSizes.LEASE + HeapSizes.of(ownerId) + HeapSizes.of(label());
+            return HeapSizes.LEASE + HeapSizes.of(owner.id()) + HeapSizes.of(label());
         }
 
         @Override

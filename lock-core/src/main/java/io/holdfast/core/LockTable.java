@@ -341,8 +341,8 @@ public final class LockTable {
         boolean skip = after.compareTo(prefix) >= 0;
         String from = skip ? after : prefix;
         Collection<Lock> candidates = from.isEmpty()
-                ? state.locks.values()
-                : state.locks.tailMap(new LockName(from), !skip).values();
+                ? state.locks.sorted().values()
+                : state.locks.sorted().tailMap(new LockName(from), !skip).values();
         for (Lock lock : candidates) {
             if (found.size() >= maxLocks || !lock.name.value().startsWith(prefix)) {
                 break;
@@ -373,8 +373,8 @@ public final class LockTable {
      * @return the last name; empty if there are no more locks
      */
     public Optional<LockName> visitLocks(Optional<LockName> after, int maxLocks, LockVisitor visitor) {
-        Collection<Lock> remaining = after.map(name -> state.locks.tailMap(name, false))
-                .orElse(state.locks)
+        Collection<Lock> remaining = after.map(name -> state.locks.sorted().tailMap(name, false))
+                .orElse(state.locks.sorted())
                 .values();
         int visited = 0;
         for (Lock lock : remaining) {
@@ -408,7 +408,11 @@ public final class LockTable {
      * @return the sessions
      */
     public List<SessionView> sessions(Optional<SessionId> after, int maxSessions) {
-        return after.map(id -> state.sessions.tailMap(id, false)).orElse(state.sessions).values().stream()
+        return after
+                .map(id -> state.sessions.sorted().tailMap(id, false))
+                .orElse(state.sessions.sorted())
+                .values()
+                .stream()
                 .limit(maxSessions)
                 .map(session -> session.view(state.clockNanos()))
                 .toList();

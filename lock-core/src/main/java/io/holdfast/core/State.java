@@ -32,9 +32,11 @@ import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.model.SessionId;
+import io.holdfast.core.model.SortedIndex;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LimitView;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -67,9 +69,8 @@ final class State {
     /** The limits that operators have set. */
     final Map<Limit, Integer> setLimits = new EnumMap<>(Limit.class);
 
-    // Sorted maps, because lists, digests and snapshots depend on the order.
-    final NavigableMap<LockName, Lock> locks = new TreeMap<>();
-    final NavigableMap<SessionId, LeaseState.OfSession> sessions = new TreeMap<>();
+    final SortedIndex<LockName, Lock> locks = new SortedIndex<>();
+    final SortedIndex<SessionId, LeaseState.OfSession> sessions = new SortedIndex<>();
 
     private final CountsByName locksByNamespace = new CountsByName();
     final CountsByName sessionsByNamespace = new CountsByName();
@@ -235,7 +236,7 @@ final class State {
     }
 
     void addSession(LeaseState.OfSession session) {
-        sessions.put(session.id(), session);
+        sessions.add(session.id(), session);
         sessionsByNamespace.add(session.namespace());
         sessionsByPrincipal.add(session.principal());
     }
@@ -335,7 +336,7 @@ final class State {
             return existing;
         }
         Lock lock = new Lock(name, capacity);
-        locks.put(name, lock);
+        locks.add(name, lock);
         name.namespace().ifPresent(locksByNamespace::add);
         return lock;
     }
@@ -360,7 +361,7 @@ final class State {
         int fullest = 0;
         NavigableMap<String, Integer> after = new TreeMap<>();
         for (LockName name : names) {
-            if (!locks.containsKey(name)) {
+            if (locks.get(name) == null) {
                 added++;
                 Optional<String> namespace = name.namespace();
                 if (namespace.isPresent()) {
@@ -453,8 +454,8 @@ final class State {
         List<Image> ofLocks = new ArrayList<>(dirty.size());
         List<Image> ofKeyspaces = new ArrayList<>();
         List<ImageKey> removed = new ArrayList<>();
-        // In the order of the keys.
-        dirty.take(ofLocks, removed);
+        List<ImageKey> removedOfLocks = new ArrayList<>();
+        dirty.take(ofLocks, removedOfLocks);
         List<Image> ofRequests = finished.take(removed);
         List<Image> ofEndedSessions = endedSessions.take(removed);
         List<Image> ofEvents = events.take();
@@ -464,8 +465,15 @@ final class State {
                         () -> removed.add(new ImageKey.OfKeyspace(keyspace, id)))));
         return new Changes(
                 image(),
-                ComputedList.concat(List.of(ofLocks, ofRequests, ofEndedSessions, ofEvents, ofKeyspaces)),
-                removed,
+                // The thread that writes the snapshot sorts, because no entry is applied during this method.
+                ComputedList.concat(List.of(
+                        ComputedList.sortedLater(ofLocks, Comparator.comparing(Image::key)),
+                        ofRequests,
+                        ofEndedSessions,
+                        ofEvents,
+                        ofKeyspaces)),
+                ComputedList.concat(
+                        List.of(ComputedList.sortedLater(removedOfLocks, Comparator.naturalOrder()), removed)),
                 finished.firstOrdinal(),
                 endedSessions.firstOrdinal(),
                 events.firstOrdinal());
@@ -474,12 +482,13 @@ final class State {
     /** All records in the order of their keys. Each record is created when the iterator reaches it. */
     Iterable<Image> images() {
         return () -> {
-            Stream<Image> sessionImages = sessions.values().stream().map(SnapshotRecord::image);
-            Stream<Image> holds = locks.values().stream()
+            Stream<Image> sessionImages = sessions.sorted().values().stream().map(SnapshotRecord::image);
+            Stream<Image> holds = locks.sorted().values().stream()
                     .flatMap(lock -> lock.holders.all().stream())
                     .map(SnapshotRecord::image);
-            Stream<Image> waiters =
-                    locks.values().stream().flatMap(State::delayAndWaiters).map(SnapshotRecord::image);
+            Stream<Image> waiters = locks.sorted().values().stream()
+                    .flatMap(State::delayAndWaiters)
+                    .map(SnapshotRecord::image);
             Stream<Image> histories = Stream.of(finished.images(), endedSessions.images(), events.images())
                     .flatMap(it -> it);
             // Not one flatMap over all: its iterator would create all records of a stream at once.
@@ -513,9 +522,9 @@ final class State {
                 .add(featureLevel)
                 .add(leaseCount);
         digest.add(locks.size());
-        locks.values().forEach(lock -> addTo(digest, lock));
+        locks.sorted().values().forEach(lock -> addTo(digest, lock));
         digest.add(sessions.size());
-        sessions.values().forEach(session -> {
+        sessions.sorted().values().forEach(session -> {
             addTo(digest, session);
             if (featureLevel > 1) {
                 digest.add(session.metadata()).add(session.namespace());

@@ -58,7 +58,7 @@ final class StateRestorer {
                 throw new IllegalArgumentException(image.key() + ": " + e.getMessage(), e);
             }
         }
-        restorer.state.locks.values().forEach(StateRestorer::requireNoGrantableWaiter);
+        restorer.state.locks.sorted().values().forEach(StateRestorer::requireNoGrantableWaiter);
         require(restorer.state.events.isComplete(), "the latest events are missing");
         requireDistinct(restorer.sequences, "sequence");
         requireDistinct(restorer.tokens, "token");
@@ -90,7 +90,7 @@ final class StateRestorer {
                 it.namespace(),
                 it.principal());
         session.answers.restore(it.seenUpTo(), it.answers());
-        require(!state.sessions.containsKey(it.session()), "the record occurs twice");
+        require(!(state.sessions.get(it.session()) != null), "the record occurs twice");
         state.addSession(session);
         state.dirty.count(session);
         addDeadline(session);
@@ -207,7 +207,7 @@ final class StateRestorer {
 
     private void restoreEnded(Image.OfEnded it) {
         requireUpTo(store.clockNanos(), it.atNanos(), "end time");
-        require(!state.sessions.containsKey(it.session()), () -> "session " + it.session() + " still exists");
+        require(!(state.sessions.get(it.session()) != null), () -> "session " + it.session() + " still exists");
         state.endedSessions.restore(it.ordinal(), it.session(), it.how(), it.atNanos());
     }
 

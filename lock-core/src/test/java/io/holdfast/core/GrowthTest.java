@@ -36,13 +36,13 @@ class GrowthTest {
         int most = 2 * (32 - Integer.numberOfLeadingZeros(LEASES));
         int[] before = places(state);
         state.advanceTo(new Position(1, 1));
-        leases.renew(state.sessions.firstEntry().getValue());
+        leases.renew(state.sessions.sorted().firstEntry().getValue());
         before = assertMoved(state, before, most);
         leases.open(new Command.OpenSession(new SessionId(1, 0), 0, SECOND / 2, ""));
         before = assertMoved(state, before, most);
         state.advanceTo(new Position(2, SECOND / 2 + 1));
         leases.expireDue(); // only the last one is due
-        assertThat(state.sessions).hasSize(LEASES);
+        assertThat(state.sessions.sorted()).hasSize(LEASES);
         assertMoved(state, before, most);
     }
 
@@ -81,7 +81,9 @@ class GrowthTest {
     }
 
     private static int[] places(State state) {
-        return state.sessions.values().stream().mapToInt(it -> it.heapIndex).toArray();
+        return state.sessions.sorted().values().stream()
+                .mapToInt(it -> it.heapIndex)
+                .toArray();
     }
 
     private static int[] assertMoved(State state, int[] before, int most) {

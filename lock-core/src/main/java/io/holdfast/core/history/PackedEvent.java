@@ -39,6 +39,7 @@ final class PackedEvent {
     private static final List<EndReason> REASONS = List.of(EndReason.values());
     private static final int SESSION_NUMBERS = 2;
     private static final int BYTE_MASK = 0xFF;
+    private static final long HIGH_BYTES = 0xFF00_FF00_FF00_FF00L;
 
     private PackedEvent() {}
 
@@ -85,16 +86,32 @@ final class PackedEvent {
     }
 
     private static boolean packText(String text, long[] to, int at) {
-        int allBits = 0;
-        for (int start = 0; start < text.length(); start += Long.BYTES) {
+        long allBits = 0;
+        int next = at;
+        int start = 0;
+        for (; start + Long.BYTES <= text.length(); start += Long.BYTES) {
+            long even = everyOther(text, start);
+            long odd = everyOther(text, start + 1);
+            allBits |= even | odd;
+            to[next++] = even | (odd << Byte.SIZE);
+        }
+        if (start < text.length()) {
             long number = 0;
-            for (int i = Math.min(text.length(), start + Long.BYTES) - 1; i >= start; i--) {
+            for (int i = text.length() - 1; i >= start; i--) {
                 allBits |= text.charAt(i);
                 number = (number << Byte.SIZE) | text.charAt(i);
             }
-            to[at + start / Long.BYTES] = number;
+            to[next] = number;
         }
-        return allBits <= BYTE_MASK;
+        return (allBits & HIGH_BYTES) == 0;
+    }
+
+    /** {@return four characters, each in 16 bits. Without a loop, which the compiler would not unroll} */
+    private static long everyOther(String text, int start) {
+        return text.charAt(start)
+                | ((long) text.charAt(start + 2) << Character.SIZE)
+                | ((long) text.charAt(start + 4) << (2 * Character.SIZE))
+                | ((long) text.charAt(start + 6) << (3 * Character.SIZE));
     }
 
     /** {@return the event that starts at an index of an array} */

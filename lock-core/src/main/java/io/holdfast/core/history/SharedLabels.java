@@ -1,7 +1,7 @@
 package io.holdfast.core.history;
 
+import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * Lets leases with equal labels use one string. A client sends the same label with all its requests, and each copy
@@ -10,7 +10,7 @@ import java.util.TreeMap;
 public final class SharedLabels {
     static final int MAX_LABELS = 1_024;
 
-    private final Map<String, String> recent = new TreeMap<>();
+    private final Map<String, String> recent = new LinkedHashMap<>();
 
     /** {@return an equal string that was shared recently, or else this one} */
     public String share(String label) {

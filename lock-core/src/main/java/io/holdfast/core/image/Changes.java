@@ -27,6 +27,6 @@ public record Changes(
         RecordChecks.atLeast(1, firstEnded, "first ordinal");
         RecordChecks.atLeast(1, firstEvent, "first ordinal");
         present = present instanceof ComputedList ? present : List.copyOf(present);
-        gone = List.copyOf(gone);
+        gone = gone instanceof ComputedList ? gone : List.copyOf(gone);
     }
 }

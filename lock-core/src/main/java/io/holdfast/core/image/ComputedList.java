@@ -1,6 +1,7 @@
 package io.holdfast.core.image;
 
 import java.util.AbstractList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.IntFunction;
@@ -30,6 +31,22 @@ public final class ComputedList<T> extends AbstractList<T> {
                 rest -= parts.get(part++).size();
             }
             return parts.get(part).get(rest);
+        });
+    }
+
+    /** {@return the elements of a list, which the thread that first reads one sorts in place} */
+    public static <T> List<T> sortedLater(List<T> elements, Comparator<? super T> order) {
+        return new ComputedList<>(elements.size(), new IntFunction<>() {
+            private boolean isSorted;
+
+            @Override
+            public synchronized T apply(int index) {
+                if (!isSorted) {
+                    elements.sort(order);
+                    isSorted = true;
+                }
+                return elements.get(index);
+            }
         });
     }
 

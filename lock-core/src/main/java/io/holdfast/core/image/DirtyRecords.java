@@ -1,8 +1,8 @@
 package io.holdfast.core.image;
 
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +22,18 @@ public final class DirtyRecords {
 
     private static final Mark GONE = new Mark(null, true);
 
-    // Sorted map instead of a hash map, because clients choose the names and could cause hash collisions.
-    private final NavigableMap<ImageKey, Mark> marks = new TreeMap<>();
+    /**
+     * Clients choose the names and can make them collide. A hash map then uses a tree, but only if the class of its
+     * keys is comparable to itself.
+     */
+    record Key(ImageKey ofImage) implements Comparable<Key> {
+        @Override
+        public int compareTo(Key other) {
+            return ofImage.compareTo(other.ofImage);
+        }
+    }
+
+    private Map<Key, Mark> marks = new LinkedHashMap<>();
 
     private long bytes;
 
@@ -45,30 +55,30 @@ public final class DirtyRecords {
     public void added(SnapshotRecord entry) {
         count(entry);
         // An existing mark belongs to a saved record that was removed.
-        marks.merge(entry.key(), new Mark(entry, false), (gone, made) -> new Mark(entry, true));
+        marks.compute(new Key(entry.key()), (key, gone) -> new Mark(entry, gone != null));
     }
 
     /** Marks an object that exists. Must not be called for a removed one, which would come back. */
     public void changed(SnapshotRecord entry) {
         count(entry);
-        marks.computeIfAbsent(entry.key(), key -> new Mark(entry, true));
+        marks.computeIfAbsent(new Key(entry.key()), key -> new Mark(entry, true));
     }
 
     public void removed(SnapshotRecord entry) {
         bytes -= entry.exchangeCountedBytes(0);
         // Without a mark, the latest snapshot contains the record.
-        marks.compute(entry.key(), (key, mark) -> mark == null || mark.isSaved ? GONE : null);
+        marks.compute(new Key(entry.key()), (key, mark) -> mark == null || mark.isSaved ? GONE : null);
     }
 
-    /** Moves all changes to the lists, in the order of their keys, and marks them as saved. */
+    /** Moves all changes to the lists, in the order of their first marks, and marks them as saved. */
     public void take(List<Image> present, List<ImageKey> gone) {
         marks.forEach((key, mark) -> {
             if (mark.now == null) {
-                gone.add(key);
+                gone.add(key.ofImage);
             } else {
                 present.add(mark.now.image());
             }
         });
-        marks.clear();
+        marks = new LinkedHashMap<>();
     }
 }

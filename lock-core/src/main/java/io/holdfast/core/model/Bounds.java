@@ -223,21 +223,20 @@ public final class Bounds {
     }
 
     private static Optional<Violation> text(String field, String value, int minBytes, int maxBytes) {
-        // A fast check that accepts nearly all texts. Each text is checked several times: in the API server, and
-        // whenever an entry is read.
+        // A fast check that accepts nearly all texts.
         boolean fits = value.length() >= minBytes && value.length() <= maxBytes && isPlain(value);
         return fits ? Optional.empty() : violation(field, value, minBytes, maxBytes);
     }
 
     /** Whether the text contains only printable ASCII characters. */
     private static boolean isPlain(String text) {
+        // Without a branch in the loop, the compiler checks many characters at once.
+        int outside = 0;
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
-            if (c < 0x20 || c >= 0x7F) {
-                return false;
-            }
+            outside |= (c - ' ') | ('~' - c);
         }
-        return true;
+        return outside >= 0;
     }
 
     private static Optional<Violation> violation(String field, String value, int minBytes, int maxBytes) {

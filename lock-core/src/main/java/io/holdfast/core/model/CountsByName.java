@@ -1,13 +1,16 @@
 package io.holdfast.core.model;
 
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /** Counts objects by the name of their namespace or principal. Objects without a name are not counted. */
 public final class CountsByName {
-    private final NavigableMap<String, Integer> counts = new TreeMap<>();
+    private static final Comparator<Map.Entry<String, Integer>> FULLEST_FIRST =
+            Map.Entry.<String, Integer>comparingByValue().reversed().thenComparing(Map.Entry.comparingByKey());
+
+    private final Map<String, Integer> counts = new LinkedHashMap<>();
 
     private long bytes;
 
@@ -41,11 +44,11 @@ public final class CountsByName {
         }
     }
 
-    /** The name with the highest count. Reads all names. */
+    /** The name with the highest count; of several, the first in sorted order. Reads all names. */
     public Optional<Map.Entry<String, Integer>> fullest() {
         Map.Entry<String, Integer> most = null;
         for (Map.Entry<String, Integer> entry : counts.entrySet()) {
-            if (most == null || entry.getValue() > most.getValue()) {
+            if (most == null || FULLEST_FIRST.compare(entry, most) < 0) {
                 most = entry;
             }
         }

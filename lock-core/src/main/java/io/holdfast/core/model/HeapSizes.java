@@ -6,7 +6,8 @@ import java.util.List;
  * Estimates how many bytes of heap the objects of the store need, for {@link Limit#STORE_MIB} (invariant I8).
  *
  * <p>The estimates are those of a JVM with compressed references, rounded up. An object that several records share
- * counts for each of them. Outcomes depend on these numbers, so a change needs a new feature level.
+ * counts for each of them. Outcomes depend on these numbers, so a change needs a new feature level. They lack about 64
+ * bytes for each lock and session that {@link SortedIndex} and the owner need; the heap of twice the limit covers that.
  */
 public final class HeapSizes {
     /** A session with its empty maps, and its entries in the maps of the store. */
