@@ -150,13 +150,17 @@ final class CommonRecords {
     }
 
     static HoldMode mode(TermsRecord terms) {
-        if (terms.getMode() == ModeKind.MODE_KIND_PERMITS) {
-            return new HoldMode.Permits(terms.getPermits(), terms.getCapacity());
+        return mode(terms.getMode(), terms.getPermits(), terms.getCapacity());
+    }
+
+    static HoldMode mode(ModeKind kind, int permits, int capacity) {
+        if (kind == ModeKind.MODE_KIND_PERMITS) {
+            return new HoldMode.Permits(permits, capacity);
         }
-        if (terms.getPermits() != 0 || terms.getCapacity() != 0) {
+        if (permits != 0 || capacity != 0) {
             throw new IllegalArgumentException("a lock that is not a semaphore has permits");
         }
-        return mode(terms.getMode());
+        return mode(kind);
     }
 
     static ModeKind mode(HoldMode mode) {

@@ -37,6 +37,11 @@ class EntryCodecProperties {
         assertThat(EntryCodec.decode(EntryCodec.encode(entry))).isEqualTo(entry);
     }
 
+    @Property(tries = 500)
+    void the_bytes_are_those_of_protobuf(@ForAll("entries") Entry entry) {
+        assertThat(EntryCodec.encode(entry)).isEqualTo(ProtobufEntries.encode(entry));
+    }
+
     @Property(tries = 200)
     void the_size_of_a_command_is_what_it_adds_to_an_entry(@ForAll("entries") Entry entry)
             throws InvalidProtocolBufferException {
@@ -52,7 +57,7 @@ class EntryCodecProperties {
     }
 
     /** A leader with a bug could write such an entry. */
-    @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
+    @Property(tries = 2000, edgeCases = EdgeCasesMode.NONE)
     void a_wrong_body_with_a_correct_checksum_is_read_completely_or_rejected(
             @ForAll("entries") Entry entry, @ForAll @IntRange(min = 0) int at, @ForAll byte with)
             throws InvalidProtocolBufferException {
@@ -61,12 +66,14 @@ class EntryCodecProperties {
         if (body.length > 0) {
             body[at % body.length] = with;
         }
-        byte[] bytes = EntryCodec.envelope(written.getFormat(), ByteString.copyFrom(body));
+        byte[] bytes = ProtobufEntries.envelope(written.getFormat(), ByteString.copyFrom(body));
 
         Optional<Entry> read = tryToDecode(bytes);
 
-        read.ifPresent(
-                it -> assertThat(EntryCodec.decode(EntryCodec.encode(it))).isEqualTo(it));
+        read.ifPresent(it -> {
+            assertThat(ProtobufEntries.decode(bytes)).isEqualTo(it);
+            assertThat(EntryCodec.decode(EntryCodec.encode(it))).isEqualTo(it);
+        });
     }
 
     private static Optional<Entry> tryToDecode(byte[] bytes) {
@@ -116,8 +123,8 @@ class EntryCodecProperties {
                                 labels,
                                 terms(),
                                 Arbitraries.of(true, false))
-                        .as((owner, name, request, ttl, wait, label, terms, allowsDeadlock) ->
-                                new Command.Acquire(owner, name, request, ttl, wait, label, terms, allowsDeadlock, "")),
+                        .as((owner, name, request, ttl, wait, label, terms, allowsDeadlock) -> new Command.Acquire(
+                                owner, name, request, ttl, wait, label, terms, allowsDeadlock, label)),
                 Combinators.combine(owners(), names(), requests()).as(Command.GiveUp::new),
                 Combinators.combine(
                                 owners(),
@@ -146,7 +153,10 @@ class EntryCodecProperties {
                                 identified())
                         .as(Command.SetLimit::new),
                 Arbitraries.integers().between(1, 4).map(Command.RaiseFeatureLevel::new),
-                byteStrings().map(it -> new Command.OnKeyspace("redis", new Bytes(it))));
+                Arbitraries.integers().between(1, 1_000).map(mib -> new Command.RaiseFeatureLevel(5, mib)),
+                Combinators.combine(byteStrings(), identified().optional(), Arbitraries.of(true, false))
+                        .as((bytes, request, follows) -> new Command.OnKeyspace(
+                                "redis", new Bytes(bytes), request, follows && request.isPresent())));
     }
 
     /** Strings with one byte in each character. */
