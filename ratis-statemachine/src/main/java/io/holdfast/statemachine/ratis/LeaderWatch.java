@@ -12,8 +12,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.FollowerInfoProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
@@ -53,6 +57,9 @@ final class LeaderWatch implements AutoCloseable {
     /** How long to wait until the other followers report their progress. */
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(150);
 
+    /** A node that has voted, or has lost an election, waits once to twice this time for a leader. */
+    private static final Duration RETRY_DELAY = Duration.ofMillis(150);
+
     private final RaftNodeConfig config;
     private final RaftServer server;
     private final PeerCheck check;
@@ -62,6 +69,7 @@ final class LeaderWatch implements AutoCloseable {
     // The leader at the last call of poll().
     private @Nullable RaftPeer leader;
     private @Nullable Thread watcher;
+    private final AtomicBoolean isRetrying = new AtomicBoolean();
 
     LeaderWatch(RaftNodeConfig config, RaftServer server, PeerCheck check) {
         this.config = config;
@@ -111,7 +119,12 @@ final class LeaderWatch implements AutoCloseable {
             while (isFollowing(peer)) {
                 if (!process.hasEnded()) {
                     Thread.sleep(PAUSE);
-                } else if (awaitTurn(peer) && process.hasEnded() && isFollowing(peer)) {
+                    continue;
+                }
+                if (isRetrying.compareAndSet(false, true)) {
+                    Thread.ofVirtual().name("holdfast-candidate").start(() -> retryElections(peer));
+                }
+                if (awaitTurn(peer) && process.hasEnded() && isFollowing(peer)) {
                     // On another thread: close() interrupts this one, which must not happen while Ratis saves its vote.
                     Thread.ofVirtual().name("holdfast-candidate").start(() -> startElection(peer));
                     return;
@@ -185,6 +198,49 @@ final class LeaderWatch implements AutoCloseable {
         } catch (IOException e) {
             LOG.debug("This node did not start an election", e);
         }
+    }
+
+    /**
+     * Starts further elections if the first one finds no leader, for example because it had two candidates. Ratis would
+     * wait for an election timeout. They begin with a pre-vote, so a node that cannot win disturbs nobody.
+     */
+    private void retryElections(RaftPeer dead) {
+        long endNanos = System.nanoTime() + config.electionTimeoutMax().toNanos();
+        try {
+            RaftServer.Division division = server.getDivision(groupId);
+            long requiredMillis = randomDelayMillis();
+            while (System.nanoTime() - endNanos < 0) {
+                Thread.sleep(RETRY_DELAY.dividedBy(10));
+                // Ratis changes the role while it holds this monitor.
+                synchronized (division) {
+                    DivisionInfo info = division.getInfo();
+                    RaftPeerId known = info.getLeaderId();
+                    if (!info.isAlive() || (known != null && !known.equals(dead.getId()))) {
+                        return;
+                    }
+                    if (known == null && isIdleFollower(info.getRoleInfoProto(), requiredMillis)) {
+                        LOG.info("The election has found no leader. This node starts another one");
+                        Candidacy.beginWithPreVote(division);
+                        requiredMillis = randomDelayMillis();
+                    }
+                }
+            }
+        } catch (IOException | InterruptedException e) {
+            LOG.debug("This node did not start an election", e);
+        } finally {
+            isRetrying.set(false);
+        }
+    }
+
+    /** Ratis starts the role again with each vote and each lost election. */
+    private static boolean isIdleFollower(RoleInfoProto role, long millis) {
+        return role.getRole() == RaftPeerRole.FOLLOWER
+                && role.getFollowerInfo().getOutstandingOp() == 0
+                && role.getRoleElapsedTimeMs() >= millis;
+    }
+
+    private static long randomDelayMillis() {
+        return ThreadLocalRandom.current().nextLong(RETRY_DELAY.toMillis(), 2 * RETRY_DELAY.toMillis());
     }
 
     /** Stops watching until the next call of {@link #poll}. */

@@ -9,6 +9,7 @@ import io.holdfast.statemachine.ratis.config.RaftSettings;
 import io.holdfast.statemachine.ratis.members.LogProgress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
@@ -34,6 +35,27 @@ class LeaderWatchIT {
                 replicas.all().forEach(it -> it.node().poll());
                 return replicas.all().stream().anyMatch(it -> it.recorder().leads());
             });
+        }
+    }
+
+    @Test
+    void a_failed_election_is_repeated_without_a_timeout() throws Exception {
+        try (Replicas replicas = Replicas.of(folder, 3).withLongElectionTimeout("n2", "n3")) {
+            replicas.startAll();
+            replicas.commit();
+            replicas.agreement();
+            Replica survivor = replicas.get("n2");
+            long term = survivor.node().status().term();
+
+            replicas.stopLater(List.of(replicas.get("n1"), replicas.get("n3"))).join();
+            await("the first election has failed").atMost(PATIENCE).until(() -> {
+                survivor.node().poll();
+                RaftStatus status = survivor.node().status();
+                return status.term() > term && status.role() == RaftStatus.Role.FOLLOWER;
+            });
+            replicas.start("n3");
+
+            await().atMost(PATIENCE).until(() -> survivor.recorder().leads());
         }
     }
 
