@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 
@@ -13,6 +14,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 final class Frames {
     /** Ratis sends log entries of up to 4 MiB and pieces of snapshots of up to 1 MiB. A longer message is invalid. */
     static final int LONGEST = 64 << 20;
+
+    private static final int FIRST_PART = 128 << 10;
 
     private Frames() {}
 
@@ -46,8 +49,14 @@ final class Frames {
             throw new ProtocolException(
                     "a message cannot have " + Integer.toUnsignedString(length) + " bytes: the limit is " + limit);
         }
-        byte[] message = from.readNBytes(length);
-        if (message.length < length) {
+        // The array grows with the bytes that arrive, so that a length alone cannot use much memory.
+        byte[] message = new byte[Math.min(length, FIRST_PART)];
+        int count = from.readNBytes(message, 0, message.length);
+        while (count == message.length && count < length) {
+            message = Arrays.copyOf(message, Math.min(length, 2 * count));
+            count += from.readNBytes(message, count, message.length - count);
+        }
+        if (count < length) {
             throw new EOFException("the connection was closed within a message");
         }
         return message;

@@ -16,6 +16,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses requests for another node or cluster, and replies from another node than the one that was asked (invariants
@@ -36,6 +37,10 @@ public final class PeerCheck {
     private final NodeIdentity identity;
     private final WrongPeers refusals;
     private final String self;
+    private volatile @Nullable EncodedHeader lastHeader;
+
+    /** Nearly all messages have the same header. */
+    private record EncodedHeader(PeerHeader header, UnknownFieldSet fields) {}
 
     public PeerCheck(RaftServer server, RaftGroupId groupId, NodeIdentity identity, WrongPeers refusals) {
         this.server = server;
@@ -47,7 +52,13 @@ public final class PeerCheck {
 
     /** {@return the fields of this node's {@link PeerHeader}} */
     public UnknownFieldSet header(OptionalLong membersIndex) {
-        return new PeerHeader(self, identity.clusterId(), membersIndex).fields();
+        PeerHeader header = new PeerHeader(self, identity.clusterId(), membersIndex);
+        EncodedHeader last = lastHeader;
+        if (last == null || !last.header.equals(header)) {
+            last = new EncodedHeader(header, header.fields());
+            lastHeader = last;
+        }
+        return last.fields;
     }
 
     /**
@@ -57,7 +68,7 @@ public final class PeerCheck {
      * @throws IOException if the request must be refused
      */
     void checkRequest(RaftNettyServerRequestProto request, RaftRpcRequestProto head) throws IOException {
-        Optional<PeerHeader> header = PeerHeader.of(request);
+        Optional<PeerHeader> header = PeerHeader.of(request, identity.clusterId());
         boolean isProbe = request.hasGroupListRequest() || request.hasGroupInfoRequest();
         // In these requests Ratis names the sender by a random number.
         boolean isAnonymous = isProbe || request.hasSetConfigurationRequest();
@@ -95,7 +106,7 @@ public final class PeerCheck {
      * @throws IOException if the reply must be ignored
      */
     public void checkReply(String asked, RaftNettyServerReplyProto reply) throws IOException {
-        Optional<PeerHeader> header = PeerHeader.of(reply);
+        Optional<PeerHeader> header = PeerHeader.of(reply, identity.clusterId());
         String sender = header.map(PeerHeader::node).orElseGet(() -> senderAccordingToRatis(reply));
         if (!sender.isEmpty() && !sender.equals(asked)) {
             throw refuse("the Raft address of " + asked + " leads to node " + sender);

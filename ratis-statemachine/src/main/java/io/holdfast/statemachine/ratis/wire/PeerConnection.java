@@ -39,11 +39,13 @@ public final class PeerConnection implements Closeable {
     private final SocketChannel channel;
     private final DataInputStream in;
     private final OutputStream out;
+    private final ReadDeadline deadline;
 
     private PeerConnection(SocketChannel channel, InputStream in, OutputStream out) {
         this.channel = channel;
         this.in = new DataInputStream(in);
         this.out = out;
+        this.deadline = new ReadDeadline(channel);
     }
 
     /**
@@ -131,9 +133,10 @@ public final class PeerConnection implements Closeable {
      */
     public RaftNettyServerReplyProto ask(RaftNettyServerRequestProto request, Duration timeout, ReplyCheck sender)
             throws IOException {
-        channel.socket().setSoTimeout(millis(timeout));
+        channel.socket().setSoTimeout(0);
         Frames.write(out, request);
-        RaftNettyServerReplyProto reply = RaftNettyServerReplyProto.parseFrom(Frames.read(in, Frames.LONGEST));
+        RaftNettyServerReplyProto reply =
+                RaftNettyServerReplyProto.parseFrom(deadline.read(in, Frames.LONGEST, timeout));
         sender.check(reply);
         if (reply.hasExceptionReply()) {
             throw new RefusedException(reply.getExceptionReply().getException().toStringUtf8());
@@ -149,5 +152,6 @@ public final class PeerConnection implements Closeable {
     @Override
     public void close() throws IOException {
         channel.close();
+        deadline.cancel();
     }
 }

@@ -24,12 +24,19 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
 
     /** {@return the header of a request or reply; empty if an older version sent it} */
     public static Optional<PeerHeader> of(Message message) {
+        return of(message, Optional.empty());
+    }
+
+    /** Does the same, but need not parse the id that nearly all messages have. */
+    static Optional<PeerHeader> of(Message message, Optional<ClusterId> usual) {
         UnknownFieldSet fields = message.getUnknownFields();
         List<Long> index = fields.getField(MEMBERS_INDEX).getVarintList();
         return text(fields, NODE)
                 .map(node -> new PeerHeader(
                         node,
-                        text(fields, CLUSTER_ID).flatMap(ClusterId::parse),
+                        text(fields, CLUSTER_ID)
+                                .flatMap(id ->
+                                        usual.filter(it -> it.text().equals(id)).or(() -> ClusterId.parse(id))),
                         index.isEmpty() ? OptionalLong.empty() : OptionalLong.of(index.getFirst())));
     }
 

@@ -84,12 +84,14 @@ final class RaftPortListener implements Closeable {
     /** A connection and when it last sent a request. */
     private static final class Connection {
         private final SocketChannel channel;
+        private final ReadDeadline deadline;
         private volatile long lastRequestNanos = System.nanoTime();
         private volatile boolean hasSentRequest;
         private volatile boolean isBeingAnswered;
 
         private Connection(SocketChannel channel) {
             this.channel = channel;
+            this.deadline = new ReadDeadline(channel);
         }
     }
 
@@ -251,12 +253,15 @@ final class RaftPortListener implements Closeable {
         while (connection.channel.isOpen()) {
             // A node that is about to be added asks for the members first.
             isMember = isMember || tls.isMember(encrypted.orElseThrow());
-            RaftNettyServerRequestProto request =
-                    RaftNettyServerRequestProto.parseFrom(Frames.read(in, isMember ? Frames.LONGEST : MAX_PROBE_BYTES));
+            int limit = isMember ? Frames.LONGEST : MAX_PROBE_BYTES;
+            RaftNettyServerRequestProto request = RaftNettyServerRequestProto.parseFrom(
+                    connection.hasSentRequest
+                            ? connection.deadline.read(in, limit, NEXT_REQUEST)
+                            : Frames.read(in, limit));
             connection.isBeingAnswered = true;
             if (!connection.hasSentRequest) {
                 connection.hasSentRequest = true;
-                connection.channel.socket().setSoTimeout((int) NEXT_REQUEST.toMillis());
+                connection.channel.socket().setSoTimeout(0);
             }
             if (isMember || request.hasGroupListRequest() || request.hasGroupInfoRequest()) {
                 Frames.write(out, handler.apply(request));
@@ -283,6 +288,7 @@ final class RaftPortListener implements Closeable {
     private void close(Connection connection) {
         connections.remove(connection);
         IOUtils.cleanup(LOG, connection.channel);
+        connection.deadline.cancel();
     }
 
     /** Closes all connections and frees the port. */
