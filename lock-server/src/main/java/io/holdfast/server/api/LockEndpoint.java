@@ -127,7 +127,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
             Function<Answer<Outcome>, A> toResponse) {
         Duration most = waitMillis == 0
                 ? Duration.ZERO
-                : ttl(acquire.owner(), ttlMillis).dividedBy(REQUESTS_PER_TTL);
+                : Duration.ofNanos(ttl(acquire.owner(), ttlMillis).toNanos() / REQUESTS_PER_TTL);
         Duration wait = blockMillis == 0 || most.toMillis() < blockMillis ? most : Duration.ofMillis(blockMillis);
         return new Operation<>(
                 false, wait, limit -> store.acquire(acquire, limit).thenApply(toResponse));

@@ -371,7 +371,11 @@ public final class CommandMapper {
             case SHARED -> HoldMode.SHARED;
             case EXCLUSIVE, MODE_UNSPECIFIED, UNRECOGNIZED -> HoldMode.EXCLUSIVE;
         };
-        return new HoldTerms(mode, terms.getValue(), terms.getLockDelayMs() * NANOS_PER_MILLI);
+        boolean isPlain =
+                mode instanceof HoldMode.Exclusive && terms.getValue().isEmpty() && terms.getLockDelayMs() == 0;
+        return isPlain
+                ? HoldTerms.PLAIN
+                : new HoldTerms(mode, terms.getValue(), terms.getLockDelayMs() * NANOS_PER_MILLI);
     }
 
     private static long waitNanos(long millis) {

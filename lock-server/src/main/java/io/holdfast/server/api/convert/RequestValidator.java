@@ -41,7 +41,13 @@ public final class RequestValidator {
 
     /** Adds a violation that {@link Bounds} found, with the name that the field has in this request. */
     public void bound(String field, Optional<Violation> found) {
-        found.ifPresent(violation -> require(false, field, violation.value(), violation.limit()));
+        bound("", field, found);
+    }
+
+    private void bound(String prefix, String field, Optional<Violation> found) {
+        if (found.isPresent()) {
+            require(false, prefix + field, found.get().value(), found.get().limit());
+        }
     }
 
     public void require(boolean isValid, String field, String value, String limit) {
@@ -51,7 +57,16 @@ public final class RequestValidator {
     }
 
     public void inRange(String field, long value, long min, long max, String unit) {
-        require(value >= min && value <= max, field, value + unit, min + " to " + max + unit);
+        if (value < min || value > max) {
+            require(false, field, value + unit, min + " to " + max + unit);
+        }
+    }
+
+    /** Checks a number. Most requests are valid, so the text is only created for a violation. */
+    private void require(boolean isValid, String field, long value, String unit, String limit) {
+        if (!isValid) {
+            require(false, field, value + unit, limit);
+        }
     }
 
     public void id(String field, ByteString id) {
@@ -59,8 +74,9 @@ public final class RequestValidator {
         for (int i = 0; i < id.size() && isZero; i++) {
             isZero = id.byteAt(i) == 0;
         }
-        String value = id.isEmpty() ? "missing" : id.size() + (isZero ? " zero bytes" : " bytes");
-        require(id.size() == ID_BYTES && !isZero, field, value, ID_LIMIT);
+        if (id.size() != ID_BYTES || isZero) {
+            require(false, field, id.isEmpty() ? "missing" : id.size() + (isZero ? " zero bytes" : " bytes"), ID_LIMIT);
+        }
     }
 
     public void nodeId(String field, String id) {
@@ -78,7 +94,7 @@ public final class RequestValidator {
 
     public void owner(String field, Owner owner) {
         switch (owner.getKindCase()) {
-            case ID -> bound(field + ".id", Bounds.owner(owner.getId()));
+            case ID -> bound(field, ".id", Bounds.owner(owner.getId()));
             case SESSION_ID -> id(field + ".session_id", owner.getSessionId());
             case KIND_NOT_SET -> require(false, field, "missing", "an id or a session_id");
         }
@@ -89,7 +105,7 @@ public final class RequestValidator {
             case ID -> {
                 id("tag.id", tag.getId());
                 issuedAt("tag.issued_at", tag.getIssuedAt());
-                require(tag.getSeenUpTo() == 0, "tag.seen_up_to", tag.getSeenUpTo() + "", "0 with an id");
+                require(tag.getSeenUpTo() == 0, "tag.seen_up_to", tag.getSeenUpTo(), "", "0 with an id");
             }
             case NUMBER -> number(tag, owner);
             case KIND_NOT_SET ->
@@ -112,14 +128,14 @@ public final class RequestValidator {
             require(false, "tag.number", number + "", "an id instead: only a session numbers its requests");
             return;
         }
-        require(number >= 1, "tag.number", number + "", "1 to " + Long.MAX_VALUE);
+        require(number >= 1, "tag.number", number, "", "1 to " + Long.MAX_VALUE);
         long seen = tag.getSeenUpTo();
-        require(seen >= 0 && seen < Math.max(1, number), "tag.seen_up_to", seen + "", "0 or more, and below number");
-        require(tag.getIssuedAt() == 0, "tag.issued_at", tag.getIssuedAt() + " ns", "0 with a number");
+        require(seen >= 0 && seen < Math.max(1, number), "tag.seen_up_to", seen, "", "0 or more, and below number");
+        require(tag.getIssuedAt() == 0, "tag.issued_at", tag.getIssuedAt(), " ns", "0 with a number");
     }
 
     void issuedAt(String field, long leaseTime) {
-        require(leaseTime >= 0, field, leaseTime + " ns", "0 or a lease time");
+        require(leaseTime >= 0, field, leaseTime, " ns", "0 or a lease time");
     }
 
     /** Checks the fields that an acquire of one lock and of several locks have in common. */
@@ -129,7 +145,8 @@ public final class RequestValidator {
         require(
                 waitMillis >= -1 && waitMillis <= MAX_WAIT_MILLIS,
                 "wait_ms",
-                waitMillis + " ms",
+                waitMillis,
+                " ms",
                 "0 (do not wait), −1 (wait for ever), or up to " + MAX_WAIT_MILLIS + " ms (365 days)");
         bound("owner_label", Bounds.label(label));
         inRange("block_ms", blockMillis, 0, MAX_BLOCK_MILLIS, " ms");
@@ -138,7 +155,7 @@ public final class RequestValidator {
     /** Checks the TTL of an owner's lease. A session has its own TTL, so the request must not contain one. */
     void ttl(Owner owner, long millis) {
         if (owner.hasSessionId()) {
-            require(millis == 0, "ttl_ms", millis + " ms", "0 with a session, which has its own");
+            require(millis == 0, "ttl_ms", millis, " ms", "0 with a session, which has its own");
         } else {
             bound("ttl_ms", Bounds.ttlMillis(millis));
         }
@@ -150,15 +167,17 @@ public final class RequestValidator {
                 Bounds.permits(terms.getPermits(), terms.getCapacity())
                         .ifPresent(it -> require(false, prefix + it.field(), it.value(), it.limit()));
             case MODE_UNSPECIFIED, EXCLUSIVE, SHARED -> {
-                String limit = "0 unless the mode is SEMAPHORE";
-                require(terms.getPermits() == 0, prefix + "permits", terms.getPermits() + "", limit);
-                require(terms.getCapacity() == 0, prefix + "capacity", terms.getCapacity() + "", limit);
+                if (terms.getPermits() != 0 || terms.getCapacity() != 0) {
+                    String limit = "0 unless the mode is SEMAPHORE";
+                    require(terms.getPermits() == 0, prefix + "permits", terms.getPermits(), "", limit);
+                    require(terms.getCapacity() == 0, prefix + "capacity", terms.getCapacity(), "", limit);
+                }
             }
             case UNRECOGNIZED ->
                 require(false, prefix + "mode", terms.getModeValue() + "", "EXCLUSIVE, SHARED or SEMAPHORE");
         }
-        bound(prefix + "value", Bounds.value(terms.getValue()));
-        bound(prefix + "lock_delay_ms", Bounds.lockDelayMillis(terms.getLockDelayMs()));
+        bound(prefix, "value", Bounds.value(terms.getValue()));
+        bound(prefix, "lock_delay_ms", Bounds.lockDelayMillis(terms.getLockDelayMs()));
     }
 
     void wants(List<Want> wants) {
