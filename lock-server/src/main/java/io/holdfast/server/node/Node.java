@@ -18,6 +18,7 @@ import io.holdfast.server.metrics.MetricsPort;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.proposer.AnswerQueue;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.proposer.ProposerConfig;
 import io.holdfast.server.routing.Cluster;
@@ -75,8 +76,9 @@ public final class Node implements AutoCloseable {
     private final DoorSecurity security;
     private final Optional<Trouble> openRaftPort;
     private final PeerTroubles peerTroubles;
-    private final ExecutorService answers =
+    private final ExecutorService answerThread =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-answers", true));
+    private final AnswerQueue answers = new AnswerQueue(answerThread);
     private final ScheduledThreadPoolExecutor timer =
             new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("holdfast-timer", true));
     private final NodeMetrics metrics = new NodeMetrics();
@@ -112,7 +114,7 @@ public final class Node implements AutoCloseable {
                         config.get(ConfigKeys.WATCH_BUFFER_EVENTS)),
                 new WatchEncoder(),
                 System::nanoTime);
-        cluster = new RaftConnector(config, metrics, watchers, doorPorts, security.access(), fatal);
+        cluster = new RaftConnector(config, metrics, watchers, doorPorts, security.access(), answers, fatal);
         proposer = new Proposer(
                 new ProposerConfig(
                         config.get(ConfigKeys.TICK_MAX_INTERVAL),
@@ -127,7 +129,7 @@ public final class Node implements AutoCloseable {
                 System::nanoTime,
                 System::currentTimeMillis,
                 new SecureRandom().nextLong(),
-                this::runAnswer,
+                answers,
                 this::runLater);
         cluster.connect(proposer);
         operations = new NodeOperations(config.node(), version(), cluster, metrics.commits());
@@ -148,7 +150,7 @@ public final class Node implements AutoCloseable {
                 operations,
                 watchers,
                 timer,
-                this::runAnswer,
+                answers,
                 new MetricCollectingServerInterceptor(metrics.registry()),
                 security,
                 config.doors());
@@ -294,7 +296,7 @@ public final class Node implements AutoCloseable {
                     config, security.certificates().map(NodeCertificates::raft).orElseGet(PeerTls::none));
         } catch (IOException | RuntimeException e) {
             timer.shutdownNow();
-            answers.shutdown();
+            answerThread.shutdown();
             release(folder);
             throw new StartException(
                     e instanceof RemovedException
@@ -480,7 +482,7 @@ public final class Node implements AutoCloseable {
         metrics.close();
         security.access().audit().close();
         timer.shutdownNow();
-        answers.shutdown();
+        answerThread.shutdown();
         release(folder);
         LOG.info("Node {} has stopped", config.node());
     }
@@ -511,14 +513,6 @@ public final class Node implements AutoCloseable {
             return () -> scheduled.cancel(false);
         } catch (RejectedExecutionException e) {
             return () -> {}; // the node is stopping, and the proposer answers the request
-        }
-    }
-
-    private void runAnswer(Runnable task) {
-        try {
-            answers.execute(task);
-        } catch (RejectedExecutionException e) {
-            LOG.debug("The node stopped before it could deliver an answer");
         }
     }
 

@@ -9,6 +9,7 @@ import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.DoorPort;
 import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.server.metrics.NodeMetrics;
+import io.holdfast.server.proposer.AnswerQueue;
 import io.holdfast.server.proposer.EntryLog;
 import io.holdfast.server.proposer.EntryLog.Fate;
 import io.holdfast.server.proposer.Proposer;
@@ -50,6 +51,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     private final WatchHub watchers;
     private final List<DoorPort> doors;
     private final AccessControl access;
+    private final AnswerQueue answers;
     private final FatalListener fatal;
     private final LockStateMachine stateMachine = new LockStateMachine(this, this);
     private final Freshness freshness;
@@ -57,6 +59,8 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     private volatile @Nullable Proposer proposer;
     private volatile boolean isStopping;
     private volatile StoreMemory memory = StoreMemory.EMPTY;
+    // Only for the thread that applies entries.
+    private boolean deliversAnswers;
 
     /**
      * Creates a connector.
@@ -71,12 +75,14 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
             WatchHub watchers,
             List<DoorPort> doors,
             AccessControl access,
+            AnswerQueue answers,
             FatalListener fatal) {
         this.configuredMembers = PeerTroubles.members(config);
         this.metrics = metrics;
         this.watchers = watchers;
         this.doors = doors;
         this.access = access;
+        this.answers = answers;
         this.fatal = fatal;
         this.freshness = new Freshness(this::progress, config.get(ConfigKeys.ELECTION_TIMEOUT_MAX), System::nanoTime);
     }
@@ -213,6 +219,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
 
     @Override
     public void onApplied(Entry entry, Applied applied, LockTable table) {
+        deliversAnswers = Objects.requireNonNull(proposer).hasFewAnswers(entry, applied) && answers.claim();
         Objects.requireNonNull(proposer).onApplied(entry, applied, table);
         watchers.onApplied(applied);
         doors.forEach(door -> door.notifier().onApplied(entry.commands(), applied));
@@ -221,6 +228,14 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         }
         metrics.replica().count(applied, table);
         memory = StoreMemory.of(table);
+    }
+
+    @Override
+    public void afterApplied() {
+        if (deliversAnswers) {
+            deliversAnswers = false;
+            answers.runClaimed();
+        }
     }
 
     @Override

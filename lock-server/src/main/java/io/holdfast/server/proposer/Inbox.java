@@ -35,6 +35,11 @@ final class Inbox {
         return size() == 0;
     }
 
+    /** {@return whether the waiting operations exceed neither a number nor a size} */
+    boolean hasAtMost(int operations, int bytes) {
+        return size() <= operations && waitingBytes <= bytes;
+    }
+
     private int size() {
         return renewals.size() + others.size() + onKeyspaces.size();
     }

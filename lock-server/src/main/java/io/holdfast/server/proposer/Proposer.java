@@ -46,6 +46,11 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     private static final long MAX_READ_NANOS = Duration.ofMillis(20).toNanos();
 
+    /** For entries with up to this many operations, waking another thread costs more than the work. */
+    private static final int FEW = 4;
+
+    private static final int FEW_BYTES = 4 << 10;
+
     private final ProposerConfig config;
     private final EntryLog log;
     private final Replica replica;
@@ -72,6 +77,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private long waitSinceNanos;
     private long waitNanos = Long.MAX_VALUE;
 
+    private boolean wasLastEntrySmall;
     private boolean isDraining;
     private boolean isStopping;
 
@@ -193,6 +199,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     private void enqueue(PendingOperation pending) {
         NoAnswerException refusal;
+        Entry entry = null;
         lock.lock();
         try {
             refusal = refusal();
@@ -202,13 +209,40 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                         "queue full: " + config.maxQueuedCommands() + " commands or " + (Inbox.MAX_BYTES >> 20)
                                 + " MiB are waiting; try again later");
             } else if (inFlight == null && inbox.isReady()) {
-                wake(); // otherwise the end of the entry in flight wakes the thread
+                entry = startOrWake(); // otherwise the end of the entry in flight wakes the thread
             }
         } finally {
             lock.unlock();
         }
         if (refusal != null) {
             pending.fail(refusal);
+        } else if (entry != null) {
+            append(entry);
+        }
+    }
+
+    /**
+     * Starts a small entry that is due on the caller's thread, or else wakes the proposer's thread. Called with the
+     * lock held.
+     *
+     * @return the entry that the caller must append
+     */
+    private @Nullable Entry startOrWake() {
+        if (!wasLastEntrySmall || !inbox.hasAtMost(FEW, FEW_BYTES) || !thread.isAlive() || nanosToWait() > 0) {
+            wake();
+            return null;
+        }
+        Entry entry = startEntry();
+        wakeIfLate();
+        return entry;
+    }
+
+    /**
+     * Waking a thread is costly. It is not needed if the thread wakes up in time by itself. Called with the lock held.
+     */
+    private void wakeIfLate() {
+        if (nanosToWait() < waitNanos - (nanoTime.getAsLong() - waitSinceNanos)) {
+            wake();
         }
     }
 
@@ -253,18 +287,24 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                 waitNanos = wait;
                 return wait;
             }
-            InFlightEntry next = new InFlightEntry(++lastProposalId, nanoTime.getAsLong(), inbox.takeBatch());
-            inFlight = next;
-            entry = new Entry(
-                    next.proposalId,
-                    Objects.requireNonNull(clock).stamp(),
-                    level.value < FeatureLevel.WALL_TIMES ? 0 : Math.max(0, wallTimeMillis.getAsLong()),
-                    commands(next.batch));
+            entry = startEntry();
         } finally {
             lock.unlock();
         }
         append(entry);
         return 0;
+    }
+
+    /** Called with the lock held. */
+    private Entry startEntry() {
+        InFlightEntry next = new InFlightEntry(++lastProposalId, nanoTime.getAsLong(), inbox.takeBatch());
+        inFlight = next;
+        wasLastEntrySmall = next.batch.size() <= FEW;
+        return new Entry(
+                next.proposalId,
+                Objects.requireNonNull(clock).stamp(),
+                level.value < FeatureLevel.WALL_TIMES ? 0 : Math.max(0, wallTimeMillis.getAsLong()),
+                commands(next.batch));
     }
 
     /** {@return the time until the next entry; 0 if it is due. Called with the lock held} */
@@ -333,8 +373,9 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             long now = nanoTime.getAsLong();
             inbox.entryEnded(now, now - entry.sinceNanos, entry.batch.size());
             entryEnded.signalAll();
-            // Waking a thread is costly. It is not needed if the thread wakes up in time by itself.
-            if (!inbox.isEmpty() || nanosToWait() < waitNanos - (now - waitSinceNanos)) {
+            if (inbox.isEmpty()) {
+                wakeIfLate();
+            } else {
                 wake();
             }
         } finally {
@@ -362,6 +403,29 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             notSent.forEach(it -> it.fail(new NoAnswerException(Why.NOT_LEADER, NO_MAJORITY)));
             waiting.fail("no majority answers; repeat the request, which keeps its place in the queue");
         });
+    }
+
+    /**
+     * Tells whether delivering the answers of an entry takes little time. Must be called before {@link #onApplied}.
+     *
+     * @param entry an entry that was just applied
+     * @param applied its results
+     * @return whether this node has created it, and it has a few commands and events. Answers to reads and to commands
+     *     of keyspaces can be large
+     */
+    public boolean hasFewAnswers(Entry entry, Applied applied) {
+        if (entry.commands().size() > FEW || applied.events().size() > 2 * FEW) {
+            return false;
+        }
+        lock.lock();
+        try {
+            return inFlight != null
+                    && inFlight.proposalId == entry.proposalId()
+                    && inFlight.batch.size() == entry.commands().size()
+                    && entry.commands().stream().noneMatch(Command.OnKeyspace.class::isInstance);
+        } finally {
+            lock.unlock();
+        }
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.statemachine.codec.Entry;
-import io.holdfast.statemachine.codec.EntryCodec;
 import io.holdfast.statemachine.codec.UnreadableRecordException;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.SnapshotPolicy;
@@ -61,8 +60,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Applies committed log entries to the lock table of this node, in log order, on a single thread of Ratis.
  *
- * <p>Each entry is decoded from its bytes in the log, also on the leader, so that all nodes apply the same (invariant
- * I5 in {@code docs/architecture.md}). If an entry cannot be applied, the node stops. It never skips an entry.
+ * <p>Followers decode each entry from its bytes in the log. The leader applies the entry from which it made these
+ * bytes, which is equal (invariant I5 in {@code docs/architecture.md}). If an entry cannot be applied, the node stops.
+ * It never skips an entry.
  *
  * <p>The state starts from the newest checkpoint, or from a snapshot that the leader has sent. {@link Snapshotter}
  * creates new checkpoints.
@@ -307,29 +307,32 @@ public final class LockStateMachine extends BaseStateMachine {
                     "log entry " + logged.getIndex() + " is not applied, because an earlier one failed");
         }
         try {
-            apply(logged);
+            apply(logged, transaction);
+            updateLastAppliedTermIndex(logged.getTerm(), logged.getIndex());
         } catch (RuntimeException | Error e) {
             hasFailedEntry = true;
             String failure = "Log entry " + logged.getIndex() + " cannot be applied: ";
             throw e instanceof UnreadableRecordException
                     ? stop(failure + e.getMessage(), null)
                     : stop(failure + e + WAY_OUT, e);
+        } finally {
+            listener.afterApplied();
         }
-        updateLastAppliedTermIndex(logged.getTerm(), logged.getIndex());
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
-    private void apply(LogEntryProto logged) {
+    private void apply(LogEntryProto logged, TransactionContext transaction) {
         // Without this check a missing entry would go unnoticed, and this node would have other lock holders than the
         // rest.
         long last = getLastAppliedTermIndex().getIndex();
         if (logged.getIndex() != last + 1) {
             throw new IllegalStateException("the last applied entry is " + last);
         }
-        forceFileNames();
-        byte[] bytes = logged.getStateMachineLogEntry().getLogData().toByteArray();
-        Entry entry = EntryCodec.decode(bytes);
-        learnClusterId(logged.getIndex(), entry, bytes);
+        if (transaction.getClientRequest() != null) {
+            forceFileNames();
+        }
+        Entry entry = Proposal.entryOf(transaction);
+        learnClusterId(logged, entry);
         ChangeCounts changes = table.apply(TermIndex.valueOf(logged.getTerm(), logged.getIndex()), entry, listener);
         Snapshotter taker = snapshotter;
         if (taker != null) {
@@ -342,7 +345,7 @@ public final class LockStateMachine extends BaseStateMachine {
      * members check ids from then on. It is saved before the entry is applied, so no snapshot contains the entry
      * earlier.
      */
-    private void learnClusterId(long index, Entry entry, byte[] bytes) {
+    private void learnClusterId(LogEntryProto logged, Entry entry) {
         NodeIdentity node = identity;
         if (node != null
                 && node.clusterId().isEmpty()
@@ -351,7 +354,8 @@ public final class LockStateMachine extends BaseStateMachine {
                                 && raise.level() >= FeatureLevel.CLUSTER_ID)
                 && read(LockTable::featureLevel) < FeatureLevel.CLUSTER_ID) {
             try {
-                node.learn(ClusterId.ofEntry(index, bytes));
+                byte[] bytes = logged.getStateMachineLogEntry().getLogData().toByteArray();
+                node.learn(ClusterId.ofEntry(logged.getIndex(), bytes));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -360,7 +364,8 @@ public final class LockStateMachine extends BaseStateMachine {
 
     /**
      * Syncs the name of the log file that contains the entry. The leader answers clients after the entry is applied, so
-     * the file must not lose its name in a power failure afterwards (invariant I6).
+     * the file must not lose its name in a power failure afterwards (invariant I6). A follower syncs the name before it
+     * confirms the entry.
      */
     private void forceFileNames() {
         FolderSync sync = folders;

@@ -50,6 +50,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,7 @@ public final class RaftNode implements AutoCloseable {
 
     // Null if the node was certainly a member when it started.
     private volatile @Nullable Bootstrap bootstrap;
+    private volatile Map.@Nullable Entry<RaftConfiguration, List<RaftNodeConfig.Member>> lastMembers;
 
     private RaftNode(RaftNodeConfig config, LockStateMachine stateMachine, RaftServer server, PeerRpc.Settings port) {
         this.config = config;
@@ -257,15 +259,15 @@ public final class RaftNode implements AutoCloseable {
      * @throws IllegalArgumentException if the entry is larger than about 4 MiB, which Ratis cannot send
      */
     public CompletableFuture<Boolean> append(Entry entry) {
-        return append(EntryCodec.encode(entry));
+        return append(EntryCodec.encode(entry), entry);
     }
 
-    CompletableFuture<Boolean> append(byte[] bytes) {
+    CompletableFuture<Boolean> append(byte[] bytes, @Nullable Entry entry) {
         if (bytes.length > RaftSettings.MAX_ENTRY_BYTES) {
             throw new IllegalArgumentException("a log entry can have at most " + RaftSettings.MAX_ENTRY_BYTES
                     + " bytes, but this one has " + bytes.length);
         }
-        Proposal proposal = new Proposal(bytes);
+        Proposal proposal = new Proposal(bytes, entry);
         RaftClientRequest request = RaftClientRequest.newBuilder()
                 .setClientId(clientId)
                 .setServerId(server.getId())
@@ -317,7 +319,17 @@ public final class RaftNode implements AutoCloseable {
                 info.isLeaderReady(),
                 info.getLastAppliedIndex(),
                 division.getRaftLog().getLastCommittedIndex(),
-                RaftPeers.members(division.getRaftConf().getCurrentPeers()));
+                membersOf(division.getRaftConf()));
+    }
+
+    /** Doors ask for the status with each response, so the members are converted only when they change. */
+    private List<RaftNodeConfig.Member> membersOf(RaftConfiguration configuration) {
+        Map.Entry<RaftConfiguration, List<RaftNodeConfig.Member>> last = lastMembers;
+        if (last == null || !last.getKey().equals(configuration)) {
+            last = Map.entry(configuration, RaftPeers.members(configuration.getCurrentPeers()));
+            lastMembers = last;
+        }
+        return last.getValue();
     }
 
     /**

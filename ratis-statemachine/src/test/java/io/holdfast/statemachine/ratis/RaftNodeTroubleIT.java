@@ -121,7 +121,7 @@ class RaftNodeTroubleIT {
         replicas.agreement();
         long invalidIndex = replicas.leader().appliedIndex() + 1;
 
-        var unused = replicas.leader().node().append("not an entry".getBytes(StandardCharsets.UTF_8));
+        var unused = replicas.leader().node().append("not an entry".getBytes(StandardCharsets.UTF_8), null);
         assertStopsAt(invalidIndex, replicas.all());
 
         // The entry is still there after a restart.
@@ -191,7 +191,8 @@ class RaftNodeTroubleIT {
         replicas.startAll();
         Replica node = replicas.leader();
 
-        assertThatThrownBy(() -> node.node().append(new byte[4 << 20])).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> node.node().append(new byte[4 << 20], null))
+                .isInstanceOf(IllegalArgumentException.class);
 
         replicas.commit(acquire("a", "x"));
     }

@@ -24,22 +24,24 @@ public final class GroupFolderSync implements FolderSync {
     private static final long TIME_STEP_MILLIS = 50;
 
     private final GroupFolder folder;
+    private final Path current;
     private volatile FileTime syncedTime = FileTime.fromMillis(0);
 
     public GroupFolderSync(GroupFolder folder) {
         this.folder = folder;
+        this.current = folder.current();
     }
 
     @Override
     public void forceLog() throws IOException {
         FileTime changedTime;
         try {
-            changedTime = Files.getLastModifiedTime(folder.current());
+            changedTime = Files.getLastModifiedTime(current);
         } catch (NoSuchFileException e) {
             return; // this node has not opened its log yet
         }
         if (!changedTime.equals(syncedTime)) {
-            Folders.force(folder.current());
+            Folders.force(current);
             if (Math.abs(System.currentTimeMillis() - changedTime.toMillis()) > TIME_STEP_MILLIS) {
                 syncedTime = changedTime;
             }

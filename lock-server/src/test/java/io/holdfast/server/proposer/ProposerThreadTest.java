@@ -1,0 +1,89 @@
+package io.holdfast.server.proposer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.holdfast.core.command.Command;
+import io.holdfast.core.model.Position;
+import io.holdfast.core.model.SessionId;
+import io.holdfast.statemachine.codec.Entry;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests which thread appends an entry, with the proposer's real thread and clock. */
+class ProposerThreadTest {
+    private static final Command SMALL = new Command.CloseSession(new SessionId(1, 2));
+
+    private record Appended(Entry entry, Thread by) {}
+
+    private final BlockingQueue<Appended> log = new LinkedBlockingQueue<>();
+    private final Bench replica = new Bench();
+
+    @SuppressWarnings("NullAway.Init") // each test starts it
+    private Proposer proposer;
+
+    /** Commits one small entry, and waits until the thread sleeps. */
+    private void start(Duration watchdog) throws InterruptedException {
+        Duration second = Duration.ofSeconds(1);
+        proposer = new Proposer(
+                new ProposerConfig(second, second, second, watchdog, 100, 1 << 20, 100),
+                entry -> {
+                    log.add(new Appended(entry, Thread.currentThread()));
+                    return new CompletableFuture<>();
+                },
+                replica,
+                System::nanoTime,
+                () -> 0,
+                1,
+                Runnable::run,
+                (delay, action) -> () -> {});
+        proposer.onLeaderReady(1, replica.table);
+        proposer.start();
+        var unused = proposer.submit(SMALL);
+        Appended first = log.take();
+        Entry entry = first.entry();
+        proposer.onApplied(
+                entry,
+                replica.table.apply(new Position(1, entry.leaseTimeNanos(), 0), entry.commands()),
+                replica.table);
+        await().until(() -> first.by().getState() == Thread.State.TIMED_WAITING);
+    }
+
+    @AfterEach
+    void stop() {
+        proposer.close();
+    }
+
+    @Test
+    void a_single_caller_appends_its_small_entry_itself() throws InterruptedException {
+        start(Duration.ofHours(1));
+
+        var unused = proposer.submit(SMALL);
+
+        assertThat(log.take().by()).isSameAs(Thread.currentThread());
+    }
+
+    @Test
+    void a_large_command_is_left_to_the_thread_of_the_proposer() throws InterruptedException {
+        start(Duration.ofHours(1));
+
+        var unused = proposer.submit(new Command.RenewSessions(Collections.nCopies(1_000, new SessionId(1, 2))));
+
+        assertThat(log.take().by().getName()).isEqualTo("holdfast-proposer");
+    }
+
+    @Test
+    void an_entry_that_its_caller_has_appended_becomes_overdue_too() throws InterruptedException {
+        start(Duration.ofMillis(1));
+
+        assertThat(proposer.submit(SMALL))
+                .failsWithin(Duration.ofSeconds(30))
+                .withThrowableThat()
+                .withMessageContaining("no majority answered in time");
+    }
+}
