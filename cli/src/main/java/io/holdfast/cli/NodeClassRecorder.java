@@ -5,57 +5,115 @@ import io.holdfast.cli.process.TemporaryFolder;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
+import io.holdfast.door.FrontDoor;
 import io.holdfast.server.config.ConfigText;
+import io.holdfast.server.config.Doors;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.node.ForegroundNode;
 import io.holdfast.statemachine.port.Ports;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Runs a node for a moment, so that the JVM can record which classes it uses. The launcher creates a class archive from
- * that, which makes later nodes start faster.
+ * Runs a small cluster for a moment, so that the JVM can record which classes a node uses and which methods it runs
+ * most. The launcher creates an archive from that, which makes later nodes fast from their start.
  */
 final class NodeClassRecorder {
+    private static final String HOST = "127.0.0.1";
+    private static final List<String> NODES = List.of("n1", "n2", "n3");
+
+    /** The callers in each phase. Entries with one command and with many take different paths. */
+    private static final List<Integer> CALLERS = List.of(128, 1, 16, 128);
+
+    private static final int NAMES = 2_000;
+
     private NodeClassRecorder() {}
 
-    /** Runs a cluster of one node, on free ports and in a temporary folder. */
-    public static void main(String[] ignored) throws IOException, InterruptedException {
-        int code;
+    /**
+     * Runs the cluster on free ports and in a temporary folder.
+     *
+     * @param arguments the seconds of each phase of load; with 0, each caller takes one lock
+     */
+    public static void main(String[] arguments) throws Exception {
+        int code = Main.run("server", "--help");
         try (TemporaryFolder folder = TemporaryFolder.create("class-recorder")) {
-            code = runNode(folder.path());
+            code += runCluster(folder.path(), Duration.ofSeconds(Long.parseLong(arguments[0])));
         }
         System.exit(code);
     }
 
-    private static int runNode(Path folder) throws IOException, InterruptedException {
-        MemberConfig member = new MemberConfig(
-                "n1", new HostPort("127.0.0.1", Ports.free()), new HostPort("127.0.0.1", Ports.free()));
-        Path config = Files.writeString(
-                folder.resolve("config.yaml"), ConfigText.of("class-recorder", "n1", Path.of("data"), List.of(member)));
-        int helpCode = Main.run("server", "--help");
-        CompletableFuture<Consumer<String>> signalHandler = new CompletableFuture<>();
-        Thread client = Thread.startVirtualThread(() -> useAndStop(member.client(), signalHandler));
-        int code = ForegroundNode.run(config, false, Printer.err(), signalHandler::complete);
-        client.join();
-        return helpCode + code;
+    private static int runCluster(Path folder, Duration phase) throws Exception {
+        List<MemberConfig> members = NODES.stream()
+                .map(id -> new MemberConfig(id, freeAddress(), freeAddress()))
+                .toList();
+        List<Consumer<String>> signalHandlers = new CopyOnWriteArrayList<>();
+        List<Future<Integer>> codes = new ArrayList<>();
+        try (ExecutorService nodes = Executors.newCachedThreadPool()) {
+            for (String id : NODES) {
+                Path config = Files.writeString(folder.resolve(id + ".yaml"), configuration(id, members));
+                codes.add(nodes.submit(() -> ForegroundNode.run(config, false, Printer.err(), signalHandlers::add)));
+            }
+            try {
+                use(members, phase);
+            } finally {
+                signalHandlers.forEach(handler -> handler.accept("TERM"));
+            }
+        }
+        return codes.stream().mapToInt(Future::resultNow).max().orElseThrow();
     }
 
-    /** Acquires and releases a lock, and then stops the node. */
-    private static void useAndStop(HostPort endpoint, CompletableFuture<Consumer<String>> signalHandler) {
-        try (HoldfastClient client = HoldfastClient.connect(endpoint.toString())) {
-            if (client.acquire(LockRequest.of("class-recorder")) instanceof Acquisition.Granted granted) {
+    private static HostPort freeAddress() {
+        return new HostPort(HOST, Ports.free());
+    }
+
+    private static String configuration(String id, List<MemberConfig> members) {
+        return ConfigText.of("class-recorder", id, Path.of(id), members)
+                + Stream.concat(Stream.of("http"), Doors.ALL.stream().map(FrontDoor::name))
+                        .map(port -> "  " + port + ": '" + freeAddress() + "'\n")
+                        .collect(Collectors.joining("", "bind:\n", ""));
+    }
+
+    /** Acquires and releases locks, with another leader in each phase. */
+    private static void use(List<MemberConfig> members, Duration phase) throws Exception {
+        String[] endpoints = members.stream().map(it -> it.client().toString()).toArray(String[]::new);
+        try (HoldfastClient client = HoldfastClient.connect(endpoints);
+                ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            lockUntil(client, System.nanoTime());
+            for (int callers : CALLERS) {
+                long endNanos = System.nanoTime() + phase.toNanos();
+                Callable<Boolean> caller = () -> lockUntil(client, endNanos);
+                for (Future<Boolean> done : threads.invokeAll(Collections.nCopies(callers, caller))) {
+                    var unused = done.get();
+                }
+                var unused = client.admin().transferLeadership(Optional.empty());
+            }
+        }
+    }
+
+    private static boolean lockUntil(HoldfastClient client, long endNanos) throws InterruptedException {
+        do {
+            // Some callers have to wait for each other.
+            String name = "class-recorder/" + ThreadLocalRandom.current().nextInt(NAMES);
+            if (client.acquire(LockRequest.of(name).withMaxWait(Duration.ofSeconds(30)))
+                    instanceof Acquisition.Granted granted) {
                 client.release(granted.grant());
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } finally {
-            signalHandler.join().accept("TERM");
-        }
+        } while (System.nanoTime() - endNanos < 0);
+        return true;
     }
 }
