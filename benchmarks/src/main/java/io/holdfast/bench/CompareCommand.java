@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
             "",
             "Starts each lock service in turn on this machine, without data, with three servers that sync each write"
                     + " (Redis: one server; Hazelcast: log only in memory), and measures it with its own Java client."
-                    + " Rounds are interleaved. List cold-start first, because it needs new nodes."
+                    + " Rounds are interleaved."
                     + " docs/performance.md describes the workloads.",
             "No other programs should run at the same time. DIR gets results.jsonl, summary.jsonl, tables.md and plots. The"
                     + " summary includes earlier rounds in DIR, so a long comparison can be made in parts.",

@@ -183,12 +183,19 @@ public final class WorkloadRun {
         tell(BenchWorkload.FIXED_RATE, sizes.rate(), figures);
     }
 
-    /** Measures the first seconds of a service, if this is its first workload. */
+    /** Measures a warm service, and then the first seconds of a new one. The callers' process is warm for both. */
     private void coldStart(LockSystem.Leases leases) throws Exception {
+        double warmP99 = new OpenLoop(system, sizes.rate())
+                .run(sizes.warmSeconds(), sizes.seconds(), () -> {})
+                .millis(99);
+        system.stop();
+        system.start();
+        isWarm = false;
         LockSystem.Leases.Lost lost = leases.keep(COLD_HOLDERS, LEASE_TTL_SECONDS);
         Map<String, Double> figures = new OpenLoop(system, sizes.rate())
                 .run(0, sizes.seconds(), onMeasure)
                 .figures("pairsPerSecond");
+        figures.put("p99WarmMs", warmP99);
         figures.put("lost", (double) lost.count());
         tell(BenchWorkload.COLD_START, sizes.rate(), figures);
     }

@@ -1,13 +1,21 @@
 package io.holdfast.bench.system;
 
+import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.kv.TxnResponse;
 import io.etcd.jetcd.maintenance.StatusResponse;
+import io.etcd.jetcd.op.Cmp;
+import io.etcd.jetcd.op.CmpTarget;
+import io.etcd.jetcd.op.Op;
+import io.etcd.jetcd.options.DeleteOption;
+import io.etcd.jetcd.options.PutOption;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.awaitility.Awaitility;
@@ -21,8 +29,57 @@ final class Etcd extends EtcdLocks implements LockSystem.Leader {
 
     private final Servers servers;
 
-    Etcd(Path folder) {
+    private final boolean usesTransactions;
+
+    /** Prepares a cluster whose callers use either a {@link TransactionCaller} or the lock API. */
+    Etcd(Path folder, boolean usesTransactions) {
         this.servers = new Servers(folder);
+        this.usesTransactions = usesTransactions;
+    }
+
+    @Override
+    BenchCaller caller(Client client, long lease) {
+        return usesTransactions ? new TransactionCaller(client, lease) : super.caller(client, lease);
+    }
+
+    /**
+     * The cheapest safe lock: a transaction creates the key if it is missing, and its revision is the fencing token.
+     * Another deletes the key if it still has this revision. There is no queue: a caller tries again, as with Redis.
+     */
+    private record TransactionCaller(Client client, long lease) implements BenchCaller {
+        @Override
+        public Object acquire(String name) throws Exception {
+            ByteSequence key = bytes(name);
+            while (true) {
+                TxnResponse created = ifCreatedAt(
+                        key,
+                        0,
+                        Op.put(
+                                key,
+                                ByteSequence.EMPTY,
+                                PutOption.builder().withLeaseId(lease).build()));
+                if (created.isSucceeded()) {
+                    return created.getHeader().getRevision();
+                }
+                Thread.sleep(ThreadLocalRandom.current().nextInt(1, 11));
+            }
+        }
+
+        @Override
+        public void release(String name, Object hold) throws Exception {
+            ByteSequence key = bytes(name);
+            var unused = ifCreatedAt(key, (Long) hold, Op.delete(key, DeleteOption.DEFAULT));
+        }
+
+        private TxnResponse ifCreatedAt(ByteSequence key, long revision, Op then)
+                throws InterruptedException, ExecutionException {
+            return client.getKVClient()
+                    .txn()
+                    .If(new Cmp(key, Cmp.Op.EQUAL, CmpTarget.createRevision(revision)))
+                    .Then(then)
+                    .commit()
+                    .get();
+        }
     }
 
     @Override

@@ -46,6 +46,11 @@ abstract class EtcdLocks implements LockSystem, LockSystem.Leases, LockSystem.Re
                 .get(10, TimeUnit.SECONDS)
                 .getID();
         client.getLeaseClient().keepAlive(lease, new Renewals(new LongAdder()));
+        return caller(client, lease);
+    }
+
+    /** {@return a caller with a lease that is being renewed} */
+    BenchCaller caller(Client client, long lease) {
         return new Caller(client, lease);
     }
 
@@ -99,7 +104,7 @@ abstract class EtcdLocks implements LockSystem, LockSystem.Leases, LockSystem.Re
         var unused = client.getKVClient().get(bytes(name), option).get();
     }
 
-    private static ByteSequence bytes(String text) {
+    static ByteSequence bytes(String text) {
         return ByteSequence.from(text, StandardCharsets.UTF_8);
     }
 

@@ -19,6 +19,8 @@ public enum SystemType {
     HOLDFAST_TLS,
     /** etcd, with jetcd. */
     ETCD,
+    /** etcd, with a transaction that creates a key, and a delete. */
+    ETCD_TXN,
     /** ZooKeeper, with Curator. */
     ZOOKEEPER,
     /** One Redis server, with SET NX PX. */
@@ -40,7 +42,8 @@ public enum SystemType {
             case HOLDFAST_ZOOKEEPER -> new HoldfastForZooKeeper(own);
             case HOLDFAST_HTTP -> new HoldfastForHttp(own);
             case HOLDFAST_TLS -> new HoldfastWithTls(own);
-            case ETCD -> new Etcd(own);
+            case ETCD -> new Etcd(own, /* usesTransactions= */ false);
+            case ETCD_TXN -> new Etcd(own, /* usesTransactions= */ true);
             case ZOOKEEPER -> new ZooKeeper(own);
             case REDIS -> new Redis(own);
             case HAZELCAST -> new Hazelcast(own);
