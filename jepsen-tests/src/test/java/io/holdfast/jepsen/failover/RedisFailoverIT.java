@@ -23,7 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
+import org.redisson.config.BaseMasterSlaveServersConfig;
 import org.redisson.config.Config;
+import org.redisson.config.ConstantDelay;
 
 /**
  * Unmodified Redis libraries with Sentinel and Cluster addresses use locks while the leader changes and nodes die.
@@ -61,6 +63,9 @@ class RedisFailoverIT {
         for (int i = 0; i < (IS_LONG ? 18 : 1); i++) {
             long next = System.nanoTime() + Duration.ofSeconds(IS_LONG ? 10 : 0).toNanos();
             NodeProcess node = cluster.nodes().get((master + i) % 3);
+            if (IS_LONG) {
+                takeSnapshot(cluster, node); // otherwise each restart replays a longer log, and takes over 10 s
+            }
             node.kill();
             awaitProgress();
             if (IS_LONG) {
@@ -75,6 +80,12 @@ class RedisFailoverIT {
                     + clients.longestPause(start).toMillis() + " ms");
             assertThat(clients.failures()).as("%s", clients).isEmpty();
             assertThat(clients.counter()).as("%s", clients).isEqualTo(clients.updates());
+        }
+    }
+
+    private static void takeSnapshot(RealCluster cluster, NodeProcess node) {
+        try (HoldfastClient admin = Scenarios.library(cluster)) {
+            await().ignoreExceptions().until(() -> admin.admin().takeSnapshot(node.id()) != null);
         }
     }
 
@@ -99,7 +110,19 @@ class RedisFailoverIT {
         add("redisson-sentinel")
                 .using(redisson(
                         it -> it.useSentinelServers().setMasterName("mymaster").addSentinelAddress(urls)));
-        add("redisson-cluster").using(redisson(it -> it.useClusterServers().addNodeAddress(urls)));
+        add("redisson-sentinel-quick")
+                .using(redisson(it ->
+                        quick(it.useSentinelServers()).setMasterName("mymaster").addSentinelAddress(urls)));
+        add("redisson-cluster-quick")
+                .using(redisson(it ->
+                        quick(it.useClusterServers()).setScanInterval(1_000).addNodeAddress(urls)));
+    }
+
+    /** The settings that {@code docs/redis-failover.md} recommends. */
+    private static <C extends BaseMasterSlaveServersConfig<C>> C quick(C servers) {
+        return servers.setTimeout(1_500)
+                .setRetryDelay(new ConstantDelay(Duration.ofMillis(250)))
+                .setRetryAttempts(20);
     }
 
     private CounterClients add(String name) throws IOException {
