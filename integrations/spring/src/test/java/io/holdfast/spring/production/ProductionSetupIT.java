@@ -148,6 +148,23 @@ class ProductionSetupIT {
     }
 
     @Test
+    void the_clients_for_python_and_node_use_the_variables_of_the_command_line() {
+        Path integrations = CHECKOUT.resolve("integrations");
+        setup.run(SHOP, "npm run --silent --prefix " + integrations + "/node build");
+        String python = "env PYTHONPATH=" + integrations + "/python/src /usr/bin/python3 -B " + integrations
+                + "/python/tests/driver.py";
+        String node = "node " + integrations + "/node/target/tests/test/driver.js";
+
+        for (String driver : List.of(python, python + " asyncio", node)) {
+            // The last lock is released by the end of the program, so that the next one gets it.
+            String commands = "printf '%s\\n' 'try payroll/1' 'lock orders/script ttl=600 wait=60' | " + driver;
+            assertThat(setup.run(SHOP, commands))
+                    .matches("Denied false: .*'shop' does not have the permission.*\\n\\d+\\n");
+        }
+        assertThat(setup.run(STRANGER, "echo try orders/script | " + node)).startsWith("Denied false: ");
+    }
+
+    @Test
     void up_prints_the_variables_and_keeps_the_secrets_private() throws IOException {
         assertThat(setup.outputOfUp())
                 .contains(Files.readString(folder.resolve("cluster/app.env")), "console    " + site(1))

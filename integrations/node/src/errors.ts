@@ -1,0 +1,40 @@
+import { inspect } from "node:util";
+
+/** A failure of a call. */
+export class HoldfastError extends Error {
+  /**
+   * @param reason the name of the error, such as `LIMIT_REACHED`
+   * @param mayHaveHappened whether the request can have had an effect
+   */
+  constructor(
+    message: string,
+    readonly reason = "",
+    readonly mayHaveHappened = false,
+  ) {
+    super(message);
+    this.name = new.target.name;
+  }
+}
+
+/** Another client holds the lock, and the wait is over. */
+export class NotAcquired extends HoldfastError {}
+
+/** The lease has ended, so another client can have the lock. Stop the work. */
+export class LockLost extends HoldfastError {}
+
+/** No node with a majority has answered in time. A lock that was granted unnoticed expires after its TTL. */
+export class Unavailable extends HoldfastError {}
+
+/** The credentials are missing or invalid, or lack a permission. */
+export class Denied extends HoldfastError {}
+
+/** A value or a setting is not allowed. Nothing was changed. */
+export class InvalidArgument extends HoldfastError {}
+
+/** @internal */
+export function millis(field: string, value: unknown, least: number, most: number): number {
+  if (typeof value === "number" && value >= least && value <= most) return value;
+  throw new InvalidArgument(
+    `${field} is ${inspect(value)}; it must be a number of milliseconds from ${least} to ${most}`,
+  );
+}

@@ -1,0 +1,98 @@
+// Runs one command from each line of its input, and prints one line for each. ClientScenariosIT lists the commands.
+import { readFileSync, writeFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect, HoldfastError, type Held, type LockOptions } from "holdfast";
+import pg from "pg";
+
+const locks = connect([], { timeoutMs: Number(process.env.TIMEOUT ?? 60) * 1000 });
+const held = new Map<string, Held>();
+const waits = new Map<string, [AbortController, Promise<Held>]>();
+
+function options(words: string[]): LockOptions {
+  const entries = words.map((word) => word.split("=") as [string, string]);
+  const millis: Record<string, string> = { ttl: "ttlMs", wait: "waitMs", progress_within: "progressWithinMs" };
+  return Object.fromEntries(
+    entries.map(([key, value]) => (millis[key] ? [millis[key], Number(value) * 1000] : [key, JSON.parse(value)])),
+  );
+}
+
+function keep(lock: Held | null): bigint | string {
+  if (lock) held.set(lock.name, lock);
+  return lock?.token ?? "none";
+}
+
+async function run(verb: string, name: string, words: string[]): Promise<unknown> {
+  const lock = held.get(name)!;
+  const [first = "", second = ""] = words;
+  switch (verb) {
+    case "lock":
+      return keep(await locks.lock(name, options(words)));
+    case "try":
+      return keep(await locks.tryLock(name, options(words)));
+    case "elect":
+      return keep(await locks.elect(name, first));
+    case "leader":
+      return locks.leader(name).then((it) => (it ? `${it.value} ${it.token}` : "none"));
+    case "check":
+      return locks.check(name, BigInt(first));
+    case "held":
+      return lock.isHeld && !lock.signal.aborted;
+    case "await-loss":
+      return lock.signal.aborted ? undefined : new Promise<void>((end) => (lock.signal.onabort = () => end()));
+    case "release":
+      return lock.release();
+    case "queue": {
+      const cancel = new AbortController();
+      waits.set(name, [cancel, locks.lock(name, { ...options(words), signal: cancel.signal })]);
+      return;
+    }
+    case "granted":
+      return keep(await waits.get(name)![1]);
+    case "cancel":
+      waits.get(name)![0].abort();
+      return waits.get(name)![1].then(keep, (error: Error) => (error.name === "AbortError" ? undefined : error));
+    case "count":
+      for (let i = 0; i < Number(second); i++) {
+        await locks.withLock(name, { ttlMs: 60_000 }, async () => {
+          const value = Number(readFileSync(first, "utf8"));
+          await sleep(2);
+          writeFileSync(first, String(value + 1));
+        });
+      }
+      return;
+    case "fail": {
+      await using own = await locks.lock(name, { ttlMs: 600_000 });
+      throw new RangeError(own.name);
+    }
+    case "work":
+      for (const end = performance.now() + Number(first) * 1000; performance.now() < end; await sleep(50)) {
+        lock.progress();
+      }
+      return lock.isHeld;
+    case "block":
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Number(first) * 1000);
+      return lock.isHeld;
+    case "write": {
+      const database = new pg.Client({ connectionString: first });
+      await database.connect();
+      const sql = "UPDATE orders SET last_fencing_token = $1 WHERE id = $2 AND last_fencing_token <= $1";
+      return database.query(sql, [lock.token, second]).then((it) => database.end().then(() => it.rowCount));
+    }
+    case "many":
+      for (let i = 0; i < Number(first); i++) keep(await locks.lock(`${name}/${i}`, options(words.slice(1))));
+      return;
+    case "all-held":
+      return [...held.values()].filter((it) => it.name.startsWith(name) && it.isHeld).length;
+    default:
+      throw new Error(`unknown command ${verb}`);
+  }
+}
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const [verb = "", name = "", ...words] = line.split(" ");
+  const result = await run(verb, name, words).catch((error: Error) =>
+    error instanceof HoldfastError ? `${error.name} ${error.mayHaveHappened}: ${error.message}` : `failed: ${error}`,
+  );
+  console.log(String(result ?? "ok"));
+}

@@ -1,0 +1,30 @@
+"""The errors of the client."""
+
+
+class HoldfastError(Exception):
+    """A failure with its `reason`, such as LIMIT_REACHED. `may_have_happened` tells if it can have had an effect."""
+
+    def __init__(self, message: str, reason: str = "", may_have_happened: bool = False) -> None:
+        super().__init__(message)
+        self.reason = reason
+        self.may_have_happened = may_have_happened
+
+
+class NotAcquired(HoldfastError):
+    """Another client holds the lock, and the wait is over."""
+
+
+class LockLost(HoldfastError):
+    """The lease has ended, so another client can have the lock. Stop the work."""
+
+
+class Unavailable(HoldfastError):
+    """No node with a majority has answered in time. A lock that was granted unnoticed expires after its TTL."""
+
+
+class Denied(HoldfastError):
+    """The credentials are missing or invalid, or lack a permission."""
+
+
+class InvalidArgument(HoldfastError, ValueError):
+    """A value or a setting is not allowed. Nothing was changed."""

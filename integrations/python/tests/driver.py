@@ -1,0 +1,192 @@
+"""Runs one command from each line of its input, and prints one line for each. ClientScenariosIT lists the commands.
+
+With the argument `asyncio`, it uses `holdfast.aio`.
+"""
+
+import asyncio
+import contextlib
+import json
+import os
+import signal
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import holdfast
+import holdfast.aio
+
+TIMEOUT = float(os.environ.get("TIMEOUT", "60"))
+held, waits = {}, {}
+
+
+def options(words):
+    return {key: json.loads(value) for key, value in (word.split("=") for word in words)}
+
+
+def keep(lock):
+    if lock is None:
+        return "none"
+    held[lock.name] = lock
+    return lock.token
+
+
+def increment(file):
+    value = int(Path(file).read_text())
+    time.sleep(0.002)
+    Path(file).write_text(str(value + 1))
+
+
+class Threads:
+    def __init__(self):
+        self.locks = holdfast.connect(timeout=TIMEOUT)
+
+    def lock(self, name, *words):
+        return keep(self.locks.lock(name, **options(words)))
+
+    def try_(self, name, *words):
+        return keep(self.locks.try_lock(name, **options(words)))
+
+    def elect(self, name, value):
+        return keep(self.locks.elect(name, value))
+
+    def leader(self, name):
+        return " ".join(map(str, self.locks.leader(name) or ["none"]))
+
+    def check(self, name, token):
+        return self.locks.check(name, int(token))
+
+    def held(self, name):
+        return held[name].is_held and not held[name].lost.is_set()
+
+    def await_loss(self, name):
+        held[name].lost.wait()
+
+    def release(self, name):
+        held[name].release()
+
+    def queue(self, name, *words):
+        # A thread cannot be interrupted, so it has a client that `cancel` closes.
+        own = holdfast.connect(timeout=TIMEOUT)
+        waits[name] = own, ThreadPoolExecutor().submit(own.lock, name, **options(words))
+
+    def granted(self, name):
+        return keep(waits[name][1].result())
+
+    def cancel(self, name):
+        waits[name][0].close()
+        assert waits[name][1].exception().reason == "CANCELLED"
+
+    def count(self, name, file, times):
+        for _ in range(int(times)):
+            with self.locks.lock(name, ttl=60):
+                increment(file)
+
+    def fail(self, name):
+        with self.locks.lock(name, ttl=600):
+            raise IndexError(name)
+
+    def work(self, name, seconds):
+        end = time.monotonic() + float(seconds)
+        while time.monotonic() < end:
+            held[name].progress()
+            time.sleep(0.05)
+        return held[name].is_held
+
+    def block(self, name, seconds):
+        time.sleep(float(seconds))
+        return held[name].is_held
+
+    def write(self, name, url, row):
+        import psycopg2
+
+        with psycopg2.connect(url) as database, database.cursor() as sql:
+            update = "UPDATE orders SET last_fencing_token = %s WHERE id = %s AND last_fencing_token <= %s"
+            sql.execute(update, (held[name].token, row, held[name].token))
+            return sql.rowcount
+
+    def many(self, name, count, *words):
+        for i in range(int(count)):
+            self.lock(f"{name}/{i}", *words)
+
+    def all_held(self, prefix):
+        return sum(it.is_held for name, it in held.items() if name.startswith(prefix))
+
+    def fork(self, name):
+        """The child leaves the block of its parent's lock, takes a lock of its own, and ends in the usual way."""
+        if os.fork() == 0:
+            with held[name]:
+                assert held[name].lost.wait() and not held[name].is_held
+            self.locks.lock(name + "/child", ttl=600)
+            sys.exit(7)
+        return os.waitstatus_to_exitcode(os.wait()[1])
+
+
+class Tasks(Threads):
+    def __init__(self):
+        self.locks, self.blocks = holdfast.aio.connect(timeout=TIMEOUT), {}
+        self.run = asyncio.new_event_loop().run_until_complete
+
+    async def enter(self, name, block):
+        stack = self.blocks[name] = contextlib.AsyncExitStack()
+        return keep(await stack.enter_async_context(block))
+
+    def lock(self, name, *words):
+        return self.run(self.enter(name, self.locks.lock(name, **options(words))))
+
+    def try_(self, name, *words):
+        return self.run(self.enter(name, self.locks.try_lock(name, **options(words))))
+
+    def elect(self, name, value):
+        return self.run(self.enter(name, self.locks.elect(name, value)))
+
+    def leader(self, name):
+        return " ".join(map(str, self.run(self.locks.leader(name)) or ["none"]))
+
+    def check(self, name, token):
+        return self.run(self.locks.check(name, int(token)))
+
+    def await_loss(self, name):
+        self.run(held[name].lost.wait())
+
+    def release(self, name):
+        self.run(self.blocks[name].aclose())
+
+    def queue(self, name, *words):
+        async def start():
+            waits[name] = asyncio.create_task(self.enter(name, self.locks.lock(name, **options(words))))
+            await asyncio.sleep(0.01)
+
+        self.run(start())
+
+    def granted(self, name):
+        return self.run(waits[name])
+
+    def cancel(self, name):
+        waits[name].cancel()
+        with contextlib.suppress(asyncio.CancelledError):
+            return self.granted(name)
+
+    async def inside(self, name, work):
+        async with self.locks.lock(name, ttl=600):
+            work()
+
+    def count(self, name, file, times):
+        for _ in range(int(times)):
+            self.run(self.inside(name, lambda: increment(file)))
+
+    def fail(self, name):
+        self.run(self.inside(name, [].pop))
+
+
+signal.signal(signal.SIGINT, signal.default_int_handler)  # a parent in the background ignores it
+driver = Tasks() if sys.argv[1:] == ["asyncio"] else Threads()
+for line in sys.stdin:
+    verb, *arguments = line.split()
+    try:
+        result = getattr(driver, {"try": "try_"}.get(verb, verb.replace("-", "_")))(*arguments)
+    except holdfast.HoldfastError as e:
+        result = f"{type(e).__name__} {str(e.may_have_happened).lower()}: {e}"
+    except IndexError as e:
+        result = f"failed: {e}"
+    print("ok" if result is None else str(result).lower() if isinstance(result, bool) else result, flush=True)

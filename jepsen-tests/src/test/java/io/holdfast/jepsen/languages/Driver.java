@@ -1,0 +1,126 @@
+package io.holdfast.jepsen.languages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** A process that uses the client of another language, and answers each line of its input with one line. */
+final class Driver implements AutoCloseable {
+    static final Path INTEGRATIONS = Path.of("../integrations").toAbsolutePath().normalize();
+
+    /** Debian's, for which psycopg2 and the build tools are installed. */
+    static final String PYTHON = System.getProperty("python", "/usr/bin/python3");
+
+    enum Kind {
+        THREADS,
+        ASYNCIO,
+        NODE
+    }
+
+    final Kind kind;
+    private final Process process;
+    private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
+
+    Driver(Kind kind, Map<String, String> variables) {
+        String driver = INTEGRATIONS.resolve("python/tests/driver.py").toString();
+        ProcessBuilder builder = new ProcessBuilder(
+                switch (kind) {
+                    case THREADS -> List.of(PYTHON, "-B", driver);
+                    case ASYNCIO -> List.of(PYTHON, "-B", driver, "asyncio");
+                    case NODE -> List.of("node", INTEGRATIONS + "/node/target/tests/test/driver.js");
+                });
+        builder.environment().keySet().removeIf(name -> name.startsWith("HOLDFAST_"));
+        builder.environment().putAll(variables);
+        builder.environment().put("PYTHONPATH", INTEGRATIONS + "/python/src");
+        this.kind = kind;
+        try {
+            process = builder.start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        Thread.ofPlatform()
+                .daemon()
+                .start(() -> process.errorReader(UTF_8).lines().forEach(System.err::println));
+        Thread.ofPlatform().daemon().start(() -> {
+            process.inputReader(UTF_8).lines().forEach(answers::add);
+            answers.add("the process has ended");
+        });
+    }
+
+    /** {@return a lock name that only this kind of driver uses} */
+    String own(String prefix) {
+        return prefix + "-" + kind;
+    }
+
+    /** Sends a command without waiting. A star in it stands for the kind of this driver. */
+    void send(String command) {
+        try {
+            process.outputWriter(UTF_8)
+                    .append(command.replace("*", "-" + kind))
+                    .append('\n')
+                    .flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    String answer() {
+        try {
+            String answer = answers.poll(5, TimeUnit.MINUTES);
+            assertThat(answer).as("the answer of %s", kind).isNotNull();
+            return answer;
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    String call(String command) {
+        send(command);
+        return answer();
+    }
+
+    void signal(String name) throws Exception {
+        assertThat(new ProcessBuilder("bash", "-c", "kill -" + name + " " + process.pid())
+                        .start()
+                        .waitFor())
+                .isZero();
+    }
+
+    void endInput() throws IOException {
+        process.outputWriter(UTF_8).close();
+    }
+
+    int awaitExit() throws InterruptedException {
+        assertThat(process.waitFor(2, TimeUnit.MINUTES))
+                .as("%s has ended", kind)
+                .isTrue();
+        return process.exitValue();
+    }
+
+    /** {@return the number of its threads for {@code task}, and of its files and connections for {@code fd}} */
+    long count(String what) throws IOException {
+        try (Stream<Path> all = Files.list(Path.of("/proc", Long.toString(process.pid()), what))) {
+            return all.count();
+        }
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly();
+    }
+
+    @Override
+    public String toString() {
+        return kind.toString();
+    }
+}
