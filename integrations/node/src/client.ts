@@ -40,7 +40,11 @@ const OPTIONS = ["ttlMs", "waitMs", "signal", "shared", "capacity", "permits", "
  * Without endpoints, it reads `HOLDFAST_HTTP_ENDPOINTS` or `HOLDFAST_ENDPOINTS`.
  */
 export function connect(endpoints: string | readonly string[] = [], settings: Settings = {}): Client {
-  return new Client(new Nodes([endpoints].flat(), settings));
+  const all = [endpoints].flat();
+  if (all.some((it) => typeof it !== "string")) {
+    throw new InvalidArgument("each endpoint must be a string; for settings alone, write connect([], settings)");
+  }
+  return new Client(new Nodes(all, settings));
 }
 
 /** Takes locks. */
@@ -201,6 +205,7 @@ export class Client implements AsyncDisposable {
 
 function newRequest(name: string, options: LockOptions): Request {
   const { shared, capacity, permits, value = "" } = options;
+  if (typeof name !== "string") throw new InvalidArgument(`name is ${String(name)}; it must be a string`);
   const unknown = Object.keys(options).find((key) => !OPTIONS.includes(key));
   if (unknown) throw new InvalidArgument(`unknown option ${unknown}; the options are ${OPTIONS.join(", ")}`);
   if (capacity === undefined ? permits !== undefined : shared) {

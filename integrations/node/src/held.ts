@@ -1,6 +1,6 @@
 // A held lock with its deadline, and the renewal of all locks of a client.
 import { LockLost } from "./errors.js";
-import { forget } from "./exit.js";
+import { abandonAtExit, forget } from "./exit.js";
 import type { Answer, Hold, Nodes, Notice } from "./nodes.js";
 import { release, warn, type Request } from "./request.js";
 
@@ -38,6 +38,7 @@ export class Held implements AsyncDisposable {
     this.#leases = leases;
     this.#cluster = leases.nodes.clusterId;
     this.#progressWithinMs = progressWithinMs;
+    abandonAtExit(request, leases.nodes, () => this.end("the program ends"));
     this.extend(sent, hold.notice);
   }
 
@@ -45,7 +46,7 @@ export class Held implements AsyncDisposable {
   get isHeld(): boolean {
     if (performance.now() >= this.deadline || Date.now() >= this.#wallDeadline) {
       const cause = this.isActive ? "its lease was not renewed in time" : "its holder reported no progress";
-      this.end(this.#isRevoked ? "it was revoked" : cause);
+      this.lose(this.#isRevoked ? "it was revoked" : cause);
     }
     return !this.#ended.signal.aborted;
   }
@@ -91,7 +92,7 @@ export class Held implements AsyncDisposable {
 
   /** @internal */
   extend(sent: Answer["sent"], notice: Notice | undefined): void {
-    if (this.#cluster && this.#cluster !== this.#leases.nodes.clusterId) return this.end("its cluster was replaced");
+    if (this.#cluster && this.#cluster !== this.#leases.nodes.clusterId) return this.lose("its cluster was replaced");
     const ms = usable(Math.min(this.request.ttlMs, notice ? Number(notice.remainingMs ?? 0) : Infinity));
     this.#isRevoked = notice !== undefined;
     this.renewedAt = sent.monotonic;
@@ -104,6 +105,13 @@ export class Held implements AsyncDisposable {
     clearTimeout(this.#timer);
     const ms = Math.min(1000, Math.ceil(this.deadline - performance.now()));
     this.#timer = setTimeout(() => this.isHeld && this.#watch(), Math.max(1, ms)).unref();
+  }
+
+  /** @internal */
+  lose(cause: string): void {
+    // A lost lock needs no release at the exit, and the program does not have to call `release`.
+    if (!this.#ended.signal.aborted) forget(this.request);
+    this.end(cause);
   }
 
   /** @internal */
@@ -165,8 +173,9 @@ export class Leases {
       const gone = new Set(body.goneHolds);
       const notices = new Map(body.revoking?.map((it) => [it.hold ?? 0, it.notice ?? {}]));
       due.forEach((held, i) => {
-        if (gone.has(i)) held.end("the cluster has ended it");
-        else if (held.isHeld) held.extend(sent, notices.get(i));
+        if (!held.isHeld) return;
+        if (gone.has(i)) held.lose("the cluster has ended it");
+        else held.extend(sent, notices.get(i));
       });
       this.#isFailing = false;
     } catch (error) {

@@ -34,6 +34,7 @@ export interface Notice {
 /** The fields of all answers that this client reads. */
 export interface Body {
   header?: { leaseTime?: string; clusterId?: string };
+  nodeId?: string;
   leaseTime?: string;
   clusterId?: string;
   granted?: Hold;
@@ -57,7 +58,8 @@ export interface Answer {
 }
 
 const HTTP_PORT_OFFSET = 30;
-const TEMPORARY = ["FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW"];
+const TEMPORARY = ["", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW"]; // an error of a proxy has no reason
+const NOT_SENT = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
 const ERRORS: Record<number, typeof HoldfastError> = { 400: InvalidArgument, 401: Denied, 403: Denied };
 
 const variable = (name: string) => process.env[`HOLDFAST_${name}`]?.trim() ?? "";
@@ -76,11 +78,12 @@ function parseEndpoints(given: readonly string[], hasTls: boolean): URL[] {
   return (text.match(/[^,\s]+/g) ?? [text]).map((word) => {
     const whole = word.includes("://") ? word : (hasTls ? "https://" : "http://") + word;
     const url = URL.canParse(whole) ? new URL(whole) : undefined;
-    if (!url || !/^https?:$/.test(url.protocol) || url.username || url.search) {
-      throw new InvalidArgument(`endpoint is "${word}"; it must be like http://lock-1:7431`);
+    const shown = word.replace(/^(\w+:\/\/)?.*@/, "$1...@").replace(/\?.*/, "?..."); // without credentials
+    if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search) {
+      throw new InvalidArgument(`endpoint is "${shown}"; it must be like http://lock-1:7431`);
     }
     if (hasTls && url.protocol === "http:") {
-      throw new InvalidArgument(`endpoint is "${word}", but a TLS file is set; it must begin with https://`);
+      throw new InvalidArgument(`endpoint is "${shown}", but a TLS file is set; it must begin with https://`);
     }
     // The command line names the client ports. By convention, the HTTP ports have a fixed distance from them.
     if (!ofHttp) url.port = String(Number(url.port || 7401) + HTTP_PORT_OFFSET);
@@ -104,6 +107,9 @@ export class Nodes {
       tlsCertificate: given.tlsCertificate ?? variable("TLS_CERTIFICATE"),
       tlsKey: given.tlsKey ?? variable("TLS_KEY"),
     };
+    const known = Object.keys(this.settings);
+    const unknown = Object.keys(given).find((key) => !known.includes(key));
+    if (unknown) throw new InvalidArgument(`unknown setting ${unknown}; the settings are ${known.join(", ")}`);
     const files = [this.settings.tlsCa, this.settings.tlsCertificate, this.settings.tlsKey];
     const [ca, cert, key] = files.map((file) => (file && file !== "system" ? read(file) : undefined));
     this.urls = parseEndpoints(endpoints, files.some(Boolean));
@@ -139,8 +145,12 @@ export class Nodes {
       signal?.throwIfAborted();
       if (result instanceof Error) {
         const code = (result as NodeJS.ErrnoException).code;
-        mayHaveHappened ||= code !== "ECONNREFUSED";
+        mayHaveHappened ||= !NOT_SENT.includes(code ?? "");
         problems.set(url.origin, result.message || String(code));
+      } else if (result.status === 200 && !result.body.header && !result.body.nodeId) {
+        // The success of another service must not count as a renewal.
+        mayHaveHappened = true;
+        problems.set(url.origin, "the answer is not from Holdfast");
       } else if (result.status === 200) {
         const cluster = (result.body.header ?? result.body).clusterId || this.clusterId;
         clusters.set(node, cluster);
@@ -155,6 +165,8 @@ export class Nodes {
         mayHaveHappened ||= result.body.mayHaveHappened ?? !reason;
         problems.set(url.origin, detail);
         if (result.status < 500 && !TEMPORARY.includes(reason)) {
+          // The fault can be that of this address alone.
+          if ([401, 403, 404].includes(result.status)) this.current = (node + 1) % this.urls.length;
           throw new (ERRORS[result.status] ?? HoldfastError)(detail, reason, mayHaveHappened && body !== null);
         }
       }

@@ -116,8 +116,10 @@ class Client:
     def close(self) -> None:
         """Ends all waits and releases all locks. The end of the program does this too."""
         self._is_closed = True
+        end = time.monotonic() + self._timeout
         for acquire in list(self._acquires):
-            acquire.cancel()
+            if time.monotonic() < end:
+                acquire.cancel()
         with self._leases.changed:
             locks = list(self._leases.held)
             for held in locks:
@@ -151,6 +153,8 @@ class Acquire:
         label: str | None = None,
         progress_within: float | None = None,
     ) -> None:
+        if not isinstance(name, str):
+            raise InvalidArgument(f"name is {name!r}; it must be a string")
         if (shared and capacity is not None) or (permits != 1 and capacity is None):
             raise InvalidArgument("permits needs a capacity, and a semaphore cannot be shared")
         self._client, self._leases = client, client._leases
@@ -199,6 +203,8 @@ class Acquire:
                     self._renew_tag(left)
                 answer = client._nodes.call("lock/acquire", request, timeout, each, self._is_over)
             except HoldfastError as e:
+                if isinstance(e, Unavailable) and self._is_over():
+                    raise HoldfastError(self._cancelled(), "CANCELLED", e.may_have_happened) from e
                 if e.reason != "TOO_LATE":
                     raise
                 client._lease_time_seen = -math.inf
@@ -213,9 +219,10 @@ class Acquire:
             if "granted" in body:
                 held = Held(self._leases, request, answer, self._progress_within)
                 # After a slow answer, the same request renews the lease or reports its end.
-                if time.monotonic() - answer.sent.monotonic < self._ttl / 2 and not self._is_over():
-                    self._leases.add(held)
-                    return held
+                with self._leases.changed:  # so that `cancel` and `close` either prevent the hold or find it
+                    if time.monotonic() - answer.sent.monotonic < self._ttl / 2 and not self._is_over():
+                        self._leases.add(held)
+                        return held
                 if time.monotonic() > self._end + client._timeout:
                     raise Unavailable(f"the answers take more than half of the TTL of {self._ttl} s", "UNAVAILABLE")
             elif "notGranted" in body:
@@ -225,7 +232,10 @@ class Acquire:
                     raise NotAcquired(f"{request['name']} was not granted in time", "TIMED_OUT")
                 if not self._is_over():
                     del request["tag"]  # this process was frozen or cut off, and has lost its place
-        raise HoldfastError(f"the wait for {request['name']} was cancelled", "CANCELLED")
+        raise HoldfastError(self._cancelled(), "CANCELLED")
+
+    def _cancelled(self) -> str:
+        return f"the wait for {self._request['name']} was cancelled"
 
     def _renew_tag(self, left: float) -> None:
         client = self._client
@@ -244,15 +254,15 @@ class Acquire:
 
     def cancel(self) -> None:
         """Leaves the queue, and releases the lock if it was granted meanwhile. Any thread can call this."""
-        self._is_cancelled = True
+        with self._leases.changed:
+            self._is_cancelled = True
+            for held in [it for it in self._leases.held if it._request is self._request]:
+                held._end("its acquire was cancelled")  # also if no node answers below
         request = dict(self._request)
         if "tag" in request:
             body = {field: request[field] for field in ("name", "owner", "tag")}
             granted = self._leases.try_call("lock/give-up", body, request).get("granted")
             if granted:
-                with self._leases.changed:
-                    for held in [it for it in self._leases.held if it._request is self._request]:
-                        held._end("its acquire was cancelled")
                 self._leases.release(request, int(granted["token"]))
 
 

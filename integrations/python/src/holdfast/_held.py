@@ -180,9 +180,11 @@ class Leases:
         notices = {it.get("hold", 0): it.get("notice", {}) for it in answer.body.get("revoking", [])}
         with self.changed:
             for i, held in enumerate(due):
+                if not held.is_held:
+                    continue
                 if i in gone or held._cluster not in ("", self.nodes.cluster_id):
                     held._end("the cluster has ended it")
-                elif held.is_held:
+                else:
                     held._extend(answer.sent, notices.get(i))
             self.changed.notify_all()
 

@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import re
+import socket
 import ssl
 import time
 from contextlib import suppress
@@ -20,6 +21,8 @@ Json = dict[str, Any]
 _HTTP_PORT_OFFSET = 30
 _MAX_IDLE_CONNECTIONS = 8
 _ERRORS = {400: InvalidArgument, 401: Denied, 403: Denied}
+_TEMPORARY = ("", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW")  # an error of a proxy has no reason
+_NOT_SENT = (ConnectionRefusedError, socket.gaierror, ssl.SSLCertVerificationError)
 
 
 class Sent(NamedTuple):
@@ -49,21 +52,24 @@ def tls_context(ca: str, certificate: str, key: str) -> ssl.SSLContext:
 
 
 def parse_endpoints(given: tuple[str, ...], has_tls: bool) -> list[SplitResult]:
+    if not all(isinstance(it, str) for it in given):
+        raise InvalidArgument('each endpoint must be a string, as in connect("http://lock-1:7431", "lock-2:7431")')
     text = ",".join(given) or setting(None, "HTTP_ENDPOINTS")
     # The command line names the client ports. By convention, the HTTP ports have a fixed distance from them.
     offset = 0 if text else _HTTP_PORT_OFFSET
     text = text or setting(None, "ENDPOINTS") or "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
     urls = []
     for word in re.findall(r"[^,\s]+", text) or [text]:
+        shown = re.sub(r"(?<=\?).*", "...", re.sub(r"^(\w+://)?.*@", r"\1...@", word))  # without credentials
         try:
             url = urlsplit(word if "://" in word else ("https://" if has_tls else "http://") + word)
-            port = (url.port or {"http": 80, "https": 443}.get(url.scheme, 0)) + offset
-            if url.scheme not in ("http", "https") or not url.hostname or url.username or url.query:
+            port = (url.port or (7401 if offset else 443 if url.scheme == "https" else 80)) + offset
+            if url.scheme not in ("http", "https") or not url.hostname or "@" in url.netloc or url.query:
                 raise ValueError
         except ValueError:
-            raise InvalidArgument(f"endpoint is {word!r}; it must be like http://lock-1:7431") from None
+            raise InvalidArgument(f"endpoint is {shown!r}; it must be like http://lock-1:7431") from None
         if has_tls and url.scheme == "http":
-            raise InvalidArgument(f"endpoint is {word!r}, but a TLS file is set; it must begin with https://")
+            raise InvalidArgument(f"endpoint is {shown!r}, but a TLS file is set; it must begin with https://")
         host = f"[{url.hostname}]" if ":" in url.hostname else url.hostname
         urls.append(url._replace(netloc=f"{host}:{port}", path=url.path.rstrip("/")))
     return urls
@@ -94,7 +100,7 @@ class Nodes:
             try:
                 status, answer = self._exchange(node, path, data, headers, each)
             except (OSError, http.client.HTTPException, ValueError) as e:
-                may_have_happened |= not isinstance(e, (ConnectionRefusedError, ssl.SSLCertVerificationError))
+                may_have_happened |= not isinstance(e, _NOT_SENT)
                 problems[node] = str(e) or type(e).__name__
             else:
                 if status == 200:
@@ -110,7 +116,9 @@ class Nodes:
                     reason = answer.get("reason", "")
                     may_have_happened |= answer.get("mayHaveHappened", not reason)
                     problems[node] = answer.get("detail", f"HTTP status {status}")
-                    if status < 500 and reason not in ("FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW"):
+                    if status < 500 and reason not in _TEMPORARY:
+                        if status in (401, 403, 404):  # the fault can be that of this address alone
+                            self._current = (node + 1) % len(self._urls)
                         error = _ERRORS.get(status, HoldfastError) if reason != "TOO_LATE" else HoldfastError
                         raise error(problems[node], reason, may_have_happened and body is not None)
             self._current = (node + 1) % len(self._urls)
@@ -157,7 +165,8 @@ class Nodes:
         else:
             connection.close()
         answer = json.loads(text) if "json" in response.getheader("Content-Type", "") else None
-        if not isinstance(answer, dict):
+        # The success of another service must not count as a renewal.
+        if not isinstance(answer, dict) or (response.status == 200 and not answer.keys() & {"header", "nodeId"}):
             raise http.client.HTTPException(f"the answer with HTTP status {response.status} is not from Holdfast")
         return response.status, answer
 

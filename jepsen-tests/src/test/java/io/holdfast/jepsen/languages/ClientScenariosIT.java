@@ -301,7 +301,7 @@ class ClientScenariosIT {
         List<String> tokens = all(all, "lock revoked* ttl=15", TOKEN);
         try (HttpClient http = HttpClient.newHttpClient()) {
             for (int i = 0; i < all.size(); i++) {
-                String body = "{'name': '%s', 'ifToken': '%s', 'grace': '9s'}"
+                String body = "{'name': '%s', 'ifToken': '%s', 'grace': '9s', 'reason': 'test'}"
                         .formatted(all.get(i).own("revoked"), tokens.get(i));
                 HttpRequest revoke = HttpRequest.newBuilder(
                                 URI.create("http://" + HTTP.get(cluster.leader()) + "/v1/lock/revoke"))

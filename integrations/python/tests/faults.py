@@ -1,0 +1,69 @@
+"""Tests with fake nodes, for faults that real nodes do not show on demand."""
+
+import json
+import os
+import threading
+import unittest
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from unittest.mock import patch
+
+import holdfast
+from holdfast._client import Acquire
+
+GRANT = 200, {"header": {}, "granted": {"token": "7"}}
+
+
+class Faults(unittest.TestCase):
+    def node(self, answer):
+        class Handler(BaseHTTPRequestHandler):
+            def do_POST(self):
+                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                status, body = answer(self.path)
+                self.send_response(status)
+                self.send_header("Content-Type", "application/json")
+                self.end_headers()
+                self.wfile.write(json.dumps(body).encode())
+
+            do_GET = do_POST
+
+            def log_message(self, *_):
+                pass
+
+        server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return f"127.0.0.1:{server.server_port}"
+
+    def test_a_cancellation_after_the_grant_ends_the_renewals_although_its_request_fails(self):
+        node = self.node(lambda path: (403, {"reason": "ACCESS_DENIED"}) if "give-up" in path else GRANT)
+        with holdfast.connect(node, timeout=60) as locks:
+            acquire = Acquire(locks, "a", ttl=600)
+            held = acquire.run()
+            with self.assertLogs("holdfast"):
+                acquire.cancel()
+            self.assertFalse(held.is_held)
+
+    def test_the_success_of_another_service_is_not_an_answer(self):
+        other, node = self.node(lambda _: (200, {})), self.node(lambda _: (200, {"header": {}, "current": {}}))
+        self.assertTrue(holdfast.connect(other, node, timeout=60).check("a", 7))
+
+    def test_the_request_after_a_denial_goes_to_the_next_node(self):
+        wrong = self.node(lambda _: (403, {"reason": "WRONG_HOST"}))
+        locks = holdfast.connect(wrong, self.node(lambda _: GRANT), timeout=60)
+        self.assertRaises(holdfast.Denied, locks.leader, "a")
+        self.assertIsNone(locks.leader("a"))
+
+    def test_an_invalid_endpoint_is_reported_without_its_credentials(self):
+        for endpoint in ("http://me:secret@a:1", "http://:secret@a:1", "a:1?token=secret", ["a:1"]):
+            with self.assertRaises(holdfast.InvalidArgument) as caught:
+                holdfast.connect(endpoint)
+            self.assertNotIn("secret", str(caught.exception))
+
+    def test_a_client_endpoint_without_a_port_has_the_default_port(self):
+        with patch.dict(os.environ, {"HOLDFAST_ENDPOINTS": "lock-1"}, clear=True):
+            self.assertEqual(holdfast.connect()._nodes._urls[0].netloc, "lock-1:7431")
+
+
+if __name__ == "__main__":
+    unittest.main()
