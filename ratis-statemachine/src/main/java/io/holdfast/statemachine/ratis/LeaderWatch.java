@@ -57,8 +57,9 @@ final class LeaderWatch implements AutoCloseable {
     /** How long to wait until the other followers report their progress. */
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(150);
 
-    /** A node that has voted, or has lost an election, waits once to twice this time for a leader. */
-    private static final Duration RETRY_DELAY = Duration.ofMillis(150);
+    private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(150);
+
+    private static final int RETRY_PERCENT_OF_TIMEOUT = 30;
 
     private final RaftNodeConfig config;
     private final RaftServer server;
@@ -208,9 +209,9 @@ final class LeaderWatch implements AutoCloseable {
         long endNanos = System.nanoTime() + config.electionTimeoutMax().toNanos();
         try {
             RaftServer.Division division = server.getDivision(groupId);
-            long requiredMillis = randomDelayMillis();
+            long requiredMillis = retryDelayMillis(config.electionTimeoutMin());
             while (System.nanoTime() - endNanos < 0) {
-                Thread.sleep(RETRY_DELAY.dividedBy(10));
+                Thread.sleep(MIN_RETRY_DELAY.dividedBy(10));
                 // Ratis changes the role while it holds this monitor.
                 synchronized (division) {
                     DivisionInfo info = division.getInfo();
@@ -221,7 +222,7 @@ final class LeaderWatch implements AutoCloseable {
                     if (known == null && isIdleFollower(info.getRoleInfoProto(), requiredMillis)) {
                         LOG.info("The election has found no leader. This node starts another one");
                         Candidacy.beginWithPreVote(division);
-                        requiredMillis = randomDelayMillis();
+                        requiredMillis = retryDelayMillis(config.electionTimeoutMin());
                     }
                 }
             }
@@ -239,8 +240,14 @@ final class LeaderWatch implements AutoCloseable {
                 && role.getRoleElapsedTimeMs() >= millis;
     }
 
-    private static long randomDelayMillis() {
-        return ThreadLocalRandom.current().nextLong(RETRY_DELAY.toMillis(), 2 * RETRY_DELAY.toMillis());
+    /**
+     * Returns a random time for which a node waits for a leader after it has voted or has lost an election. A node that
+     * waits too briefly deposes the winner. Votes take longer on slow disks and networks, which have longer timeouts.
+     */
+    static long retryDelayMillis(Duration electionTimeoutMin) {
+        long least =
+                Math.max(MIN_RETRY_DELAY.toMillis(), electionTimeoutMin.toMillis() * RETRY_PERCENT_OF_TIMEOUT / 100);
+        return ThreadLocalRandom.current().nextLong(least, 2 * least);
     }
 
     /** Stops watching until the next call of {@link #poll}. */

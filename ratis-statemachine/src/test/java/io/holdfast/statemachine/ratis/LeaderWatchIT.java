@@ -60,6 +60,13 @@ class LeaderWatchIT {
     }
 
     @Test
+    void an_election_gets_more_time_if_the_election_timeout_is_longer() {
+        assertThat(LeaderWatch.retryDelayMillis(Duration.ofMillis(50))).isBetween(150L, 300L);
+        assertThat(LeaderWatch.retryDelayMillis(Duration.ofMillis(500))).isBetween(150L, 300L);
+        assertThat(LeaderWatch.retryDelayMillis(Duration.ofSeconds(3))).isBetween(900L, 1_800L);
+    }
+
+    @Test
     void the_follower_with_the_newer_log_is_the_first_candidate() {
         LogProgress older = caughtUp(2, 7);
 
