@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,6 +51,18 @@ class LauncherCacheIT {
         }
         assertThat(run("holdfast", "server", Map.of("_JAVA_OPTIONS", "-Xshare:off")))
                 .doesNotContain(USES_CACHE);
+    }
+
+    @Test
+    void a_changed_jar_or_other_options_do_not_get_the_cache() throws Exception {
+        assertThat(run("holdfast", "server", Map.of("HOLDFAST_SERVER_OPTS", "-XX:+UseZGC")))
+                .doesNotContain(USES_CACHE);
+
+        Path jar = folder.resolve("lib/app.jar");
+        FileTime time = Files.getLastModifiedTime(jar);
+        Files.setLastModifiedTime(write("lib/app.jar", "other classes"), time);
+
+        assertThat(run("holdfast", "server", Map.of())).doesNotContain(USES_CACHE);
     }
 
     private Path write(String name, String content) throws IOException {

@@ -204,10 +204,11 @@ class PackagesIT {
     }
 
     private Process start(String... command) throws Exception {
-        Process process = new ProcessBuilder(command)
-                .directory(folder.toFile())
-                .redirectErrorStream(true)
-                .start();
+        ProcessBuilder builder =
+                new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true);
+        // Otherwise `up` would train an AOT cache beyond the end of the test.
+        builder.environment().put("HOLDFAST_SERVER_OPTS", "-XX:TieredStopAtLevel=1");
+        Process process = builder.start();
         process.getOutputStream().close();
         return process;
     }

@@ -78,6 +78,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private long waitNanos = Long.MAX_VALUE;
 
     private boolean wasLastEntrySmall;
+    // True until the log has returned from its call. An entry that overtook this one could have an earlier lease time.
+    private boolean isAppending;
     private boolean isDraining;
     private boolean isStopping;
 
@@ -299,6 +301,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private Entry startEntry() {
         InFlightEntry next = new InFlightEntry(++lastProposalId, nanoTime.getAsLong(), inbox.takeBatch());
         inFlight = next;
+        isAppending = true;
         wasLastEntrySmall = next.batch.size() <= FEW;
         return new Entry(
                 next.proposalId,
@@ -314,7 +317,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             long untilOverdue = config.watchdog().toNanos() - (now - inFlight.sinceNanos);
             return inFlight.isOverdue ? Long.MAX_VALUE : Math.max(1, untilOverdue);
         }
-        if (clock == null) {
+        if (clock == null || isAppending) {
             return Long.MAX_VALUE;
         }
         if (!inbox.isEmpty()) {
@@ -343,6 +346,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         } catch (RuntimeException e) {
             LOG.error("The log failed to append entry {}", entry.proposalId(), e);
             fate = CompletableFuture.completedFuture(Fate.UNKNOWN);
+        } finally {
+            endAppending();
         }
         var unused = fate.whenComplete((end, error) -> {
             // A committed entry was already taken by onApplied.
@@ -354,6 +359,18 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                 answers.execute(() -> entryWithoutAnswer.fail(failure));
             }
         });
+    }
+
+    private void endAppending() {
+        lock.lock();
+        try {
+            isAppending = false;
+            if (inFlight == null) {
+                wake(); // the entry has ended already, and the next one had to wait
+            }
+        } finally {
+            lock.unlock();
+        }
     }
 
     private static NoAnswerException leadershipLost() {

@@ -23,6 +23,7 @@ class ProposerThreadTest {
 
     private final BlockingQueue<Appended> log = new LinkedBlockingQueue<>();
     private final Bench replica = new Bench();
+    private volatile Runnable duringAppend = () -> {};
 
     @SuppressWarnings("NullAway.Init") // each test starts it
     private Proposer proposer;
@@ -33,6 +34,7 @@ class ProposerThreadTest {
         proposer = new Proposer(
                 new ProposerConfig(second, second, second, watchdog, 100, 1 << 20, 100),
                 entry -> {
+                    duringAppend.run();
                     log.add(new Appended(entry, Thread.currentThread()));
                     return new CompletableFuture<>();
                 },
@@ -66,6 +68,23 @@ class ProposerThreadTest {
         var unused = proposer.submit(SMALL);
 
         assertThat(log.take().by()).isSameAs(Thread.currentThread());
+    }
+
+    @Test
+    void no_entry_of_a_later_term_overtakes_an_entry_whose_caller_is_slow() throws InterruptedException {
+        start(Duration.ofHours(1));
+        Command later = new Command.CloseSession(new SessionId(3, 4));
+        duringAppend = () -> {
+            duringAppend = () -> {};
+            proposer.onNotLeader();
+            proposer.onLeaderReady(2, replica.table);
+            var unused = proposer.submit(later);
+        };
+
+        var unused = proposer.submit(SMALL);
+
+        assertThat(log.take().entry().commands()).containsExactly(SMALL);
+        assertThat(log.take().entry().commands()).containsExactly(later);
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.FollowerInfoProto;
@@ -210,6 +211,8 @@ final class LeaderWatch implements AutoCloseable {
         try {
             RaftServer.Division division = server.getDivision(groupId);
             long requiredMillis = retryDelayMillis(config.electionTimeoutMin());
+            long term = -1;
+            long termSeenNanos = 0;
             while (System.nanoTime() - endNanos < 0) {
                 Thread.sleep(MIN_RETRY_DELAY.dividedBy(10));
                 // Ratis changes the role while it holds this monitor.
@@ -219,7 +222,14 @@ final class LeaderWatch implements AutoCloseable {
                     if (!info.isAlive() || (known != null && !known.equals(dead.getId()))) {
                         return;
                     }
-                    if (known == null && isIdleFollower(info.getRoleInfoProto(), requiredMillis)) {
+                    // A new term is seen only after its vote is on the disk, which the candidate has to wait for.
+                    if (info.getCurrentTerm() != term) {
+                        term = info.getCurrentTerm();
+                        termSeenNanos = System.nanoTime();
+                    }
+                    boolean isTermOld =
+                            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - termSeenNanos) >= requiredMillis;
+                    if (known == null && isTermOld && isIdleFollower(info.getRoleInfoProto(), requiredMillis)) {
                         LOG.info("The election has found no leader. This node starts another one");
                         Candidacy.beginWithPreVote(division);
                         requiredMillis = retryDelayMillis(config.electionTimeoutMin());

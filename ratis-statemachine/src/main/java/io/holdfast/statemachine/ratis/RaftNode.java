@@ -323,9 +323,10 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /** Doors ask for the status with each response, so the members are converted only when they change. */
+    @SuppressWarnings("ReferenceEquality") // Ratis compares only the ids of members, not their addresses
     private List<RaftNodeConfig.Member> membersOf(RaftConfiguration configuration) {
         Map.Entry<RaftConfiguration, List<RaftNodeConfig.Member>> last = lastMembers;
-        if (last == null || !last.getKey().equals(configuration)) {
+        if (last == null || last.getKey() != configuration) {
             last = Map.entry(configuration, RaftPeers.members(configuration.getCurrentPeers()));
             lastMembers = last;
         }
