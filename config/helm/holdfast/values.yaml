@@ -35,7 +35,15 @@ redis:
   # Opens the port for Redis clients.
   enabled: false
 
-ports: { client: 7401, raft: 7411, redis: 7421, http: 7431, metrics: 7441 }
+etcd:
+  # Opens the port for etcd clients.
+  enabled: false
+
+zookeeper:
+  # Opens the port for ZooKeeper clients.
+  enabled: false
+
+ports: { client: 7401, raft: 7411, redis: 7421, http: 7431, metrics: 7441, etcd: 7451, zookeeper: 7461 }
 
 # More groups of keys for the configuration of each node, such as {clients: {max-requests-per-second: 1000}}.
 config: {}

@@ -29,7 +29,7 @@
 
 {{/* The names of the ports for clients, separated by spaces. */}}
 {{- define "holdfast.clientPorts" -}}
-client http{{ if .Values.redis.enabled }} redis{{ end }}
+client http{{ range list "redis" "etcd" "zookeeper" }}{{ if (index $.Values .).enabled }} {{ . }}{{ end }}{{ end }}
 {{- end }}
 
 {{/* What nodes and backups share in their pods. */}}

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
+import java.net.Socket;
 import java.net.URI;
 import java.net.URL;
 import java.nio.file.Files;
@@ -111,10 +112,11 @@ class HelmChartIT {
 
     @Test
     void nodes_from_its_output_are_ready_refuse_strangers_and_give_a_backup() throws Exception {
-        List<Integer> ports = Stream.generate(Ports::free).limit(5).toList();
+        List<Integer> ports = Stream.generate(Ports::free).limit(7).toList();
         List<JsonNode> objects = objects(
                 template("redis.enabled=true,tls.certManager.enabled=true,backup.enabled=true,backup.claimName=b,"
-                                + "ports.client=%d,ports.raft=%d,ports.redis=%d,ports.http=%d,ports.metrics=%d"
+                                + "etcd.enabled=true,zookeeper.enabled=true,"
+                                + "ports.client=%d,ports.raft=%d,ports.redis=%d,ports.http=%d,ports.metrics=%d,ports.etcd=%d,ports.zookeeper=%d"
                                         .formatted(ports.toArray()))
                         .ok());
         List<String> names = object(objects, "Certificate", "holdfast")
@@ -154,6 +156,11 @@ class HelmChartIT {
                         .ignoreExceptions()
                         .until(() ->
                                 ((HttpURLConnection) page.openConnection(Proxy.NO_PROXY)).getResponseCode() == 200);
+            }
+        }
+        for (String door : List.of("redis", "etcd", "zookeeper")) {
+            try (Socket socket = new Socket(address(0), port(node, door))) {
+                assertThat(socket.isConnected()).as(door).isTrue();
             }
         }
         URL metrics = URI.create("http://" + address(0) + ":" + port(node, "metrics") + "/metrics")
