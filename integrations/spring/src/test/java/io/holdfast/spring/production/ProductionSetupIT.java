@@ -366,7 +366,19 @@ class ProductionSetupIT {
     }
 
     @Test
-    void curator_locks_with_the_settings_of_the_manual() throws Exception {
+    void a_limited_principal_finds_the_master_through_sentinel() {
+        String ask = "redis-cli --raw -p " + setup.port(REDIS + 3) + " SENTINEL GET-MASTER-ADDR-BY-NAME mymaster";
+
+        String[] master = setup.run(SHOP, ask).strip().split("\n", -1);
+
+        assertThat(setup.run(
+                        SHOP, "redis-cli -h " + master[0] + " -p " + master[1] + " SET orders/sentinel a NX PX 9000"))
+                .isEqualTo("OK\n");
+        assertThat(setup.attempt(STRANGER, ask).output()).doesNotContain(master[0] + "\n" + master[1]);
+    }
+
+    /** {@return a started client of the limited principal, with the settings of the manual} */
+    private static CuratorFramework curator() throws IOException {
         setup.run(SHOP, "cat tls/host-1.key tls/host-1.pem > tls/app-with-key.pem");
         ZKClientConfig tls = new ZKClientConfig();
         for (String line : page("docs/zookeeper.md").all("(?m)^(zookeeper\\.\\S+=\\S+)$")) {
@@ -378,13 +390,19 @@ class ProductionSetupIT {
         String credentials =
                 "shop:" + Files.readString(folder.resolve("shop-token")).strip();
 
-        try (CuratorFramework curator = CuratorFrameworkFactory.builder()
+        CuratorFramework curator = CuratorFrameworkFactory.builder()
                 .connectString(setup.address(ZOOKEEPER + 1) + "," + setup.address(ZOOKEEPER + 2))
                 .zkClientConfig(tls)
                 .authorization("digest", credentials.getBytes(UTF_8))
                 .retryPolicy(new RetryNTimes(10, 1_000))
-                .build()) {
-            curator.start();
+                .build();
+        curator.start();
+        return curator;
+    }
+
+    @Test
+    void curator_locks_with_the_settings_of_the_manual() throws Exception {
+        try (CuratorFramework curator = curator()) {
             InterProcessMutex lock = new InterProcessMutex(curator, "/orders/curator");
             lock.acquire();
             long token = curator.checkExists()
@@ -680,7 +698,12 @@ class ProductionSetupIT {
 
     @Test
     @Order(LATE + 3)
-    void a_stopped_node_gives_a_backup_and_rejoins_and_the_cluster_is_restored() throws IOException {
+    void a_stopped_node_gives_a_backup_and_rejoins_and_the_cluster_is_restored() throws Exception {
+        String etcdctl = "etcdctl --endpoints " + setup.address(ETCD + 1);
+        setup.run(SHOP, etcdctl + " put orders/etcd-kept before");
+        try (CuratorFramework curator = curator()) {
+            curator.create().creatingParentsIfNeeded().forPath("/orders/zookeeper-kept", "before".getBytes(UTF_8));
+        }
         String token = acquire("orders/kept");
         String get = "curl -sS '" + site(3) + "/v1/lock?name=orders/kept";
         await().atMost(TIMEOUT)
@@ -713,6 +736,18 @@ class ProductionSetupIT {
 
         assertThat(setup.run(SHOP, get + "'")).contains(token);
         assertThat(acquire("orders/restored")).hasSize(19);
+        assertThat(setup.run(SHOP, etcdctl + " get orders/etcd-kept")).contains("before");
+        assertThat(setup.run(SHOP, etcdctl + " lock orders/etcd-restored printenv ETCD_LOCK_REV"))
+                .containsPattern("\\d{19}");
+        try (CuratorFramework curator = curator()) {
+            assertThat(curator.getData().forPath("/orders/zookeeper-kept"))
+                    .asString(UTF_8)
+                    .isEqualTo("before");
+            InterProcessMutex lock = new InterProcessMutex(curator, "/orders/zookeeper-restored");
+            lock.acquire();
+            String node = lock.getParticipantNodes().iterator().next();
+            assertThat(curator.checkExists().forPath(node).getMzxid()).isGreaterThan(Long.parseLong(token));
+        }
         String payroll = "curl -sS " + site(1) + "/v1/lock?name=payroll/1";
         assertThat(setup.attempt(SHOP, payroll).output()).contains("'shop' does not have the permission");
         setup.run(SHOP, "HOLDFAST_ACCESS_TOKEN_FILE=access-tokens " + payroll);
