@@ -14,10 +14,13 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A client reaches the nodes at other addresses than the members announce. The leader is n1. */
 class OtherAddressesTest {
+    private static final Duration MAX_WAIT = Duration.ofMinutes(1);
+
     private final FakeClock clock = new FakeClock();
     private final FakeMembers nodes = new FakeMembers()
             .node("n1", 4)
@@ -38,6 +41,13 @@ class OtherAddressesTest {
         @Override
         public void close() {}
     };
+
+    /** On a busy machine, the first call takes longer than the client waits for a status. */
+    @BeforeEach
+    void loadGrpcClasses() {
+        var unused = router("n1:1").statusOf("n1:1", true, MAX_WAIT);
+        used.clear();
+    }
 
     @AfterEach
     void close() {
@@ -84,25 +94,25 @@ class OtherAddressesTest {
     void a_leader_that_cannot_be_reached_is_not_tried_with_each_call() throws Exception {
         unreachable.addAll(List.of("n1:1", "n3:1"));
         Router router = router("outside:2");
-        var unused = router.statusOf("outside:2", false);
+        var unused = router.statusOf("outside:2", false, MAX_WAIT);
         var unusedToo = router.call(ClusterServiceGrpc.getListMembersMethod(), ListMembersRequest.getDefaultInstance());
 
-        unused = router.statusOf("outside:2", false);
+        unused = router.statusOf("outside:2", false, MAX_WAIT);
         assertThat(router.target()).isEqualTo("outside:2");
 
         unreachable.clear();
-        unused = router.statusOf("n1:1", false);
+        unused = router.statusOf("n1:1", false, MAX_WAIT);
         assertThat(router.target()).isEqualTo("n1:1");
     }
 
     @Test
     void the_announced_address_is_used_when_a_load_balancer_fails() throws Exception {
         Router router = router("outside:1");
-        var unused = router.statusOf("outside:1", false);
+        var unused = router.statusOf("outside:1", false, MAX_WAIT);
         unreachable.add("outside:1");
 
         var unusedToo = router.call(ClusterServiceGrpc.getListMembersMethod(), ListMembersRequest.getDefaultInstance());
-        unused = router.statusOf("n2:1", false);
+        unused = router.statusOf("n2:1", false, MAX_WAIT);
 
         assertThat(router.target()).isEqualTo("n1:1");
     }
