@@ -36,6 +36,9 @@ final class StateRestorer {
     private final LongStream.Builder sequences = LongStream.builder();
     private final LongStream.Builder tokens = LongStream.builder();
 
+    /** By the id of the keyspace. The locks that one of its commands takes can have one token without being a set. */
+    private final Map<String, LongStream.Builder> tokensOfKeyspaces = new TreeMap<>();
+
     private StateRestorer(State state, StoreImage store, Map<String, KeyspaceType.Loader> keyspaces) {
         this.state = state;
         this.keyspaces = keyspaces;
@@ -61,6 +64,9 @@ final class StateRestorer {
         restorer.state.locks.sorted().values().forEach(StateRestorer::requireNoGrantableWaiter);
         require(restorer.state.events.isComplete(), "the latest events are missing");
         requireDistinct(restorer.sequences, "sequence");
+        restorer.tokensOfKeyspaces
+                .values()
+                .forEach(it -> it.build().sorted().distinct().forEach(restorer.tokens));
         requireDistinct(restorer.tokens, "token");
         keyspaces.forEach((id, loader) -> state.keyspaces.put(id, loader.finish()));
     }
@@ -107,6 +113,11 @@ final class StateRestorer {
         Hold hold = new Hold(lock, lease, it.token(), it.logIndex(), it.grantedAtNanos(), it.requests(), it.terms());
         if (sibling != null) {
             addToSet(hold, it, sibling);
+        } else if (it.owner() instanceof OwnerImage.OfKey key) {
+            require(lock.holders.of(it.token()) == null, "another hold of the lock has its token");
+            tokensOfKeyspaces
+                    .computeIfAbsent(key.keyspace(), id -> LongStream.builder())
+                    .add(it.token().value());
         } else {
             tokens.add(it.token().value());
             if (!it.setRequests().isEmpty()) {

@@ -420,6 +420,19 @@ class EtcdKeyspaceTest {
     }
 
     @Test
+    void locks_that_one_txn_has_taken_share_a_token_and_survive_a_restart() {
+        grant(10, 60);
+        store.run(createIfMissing("account/1", 10).mergeFrom(createIfMissing("account/2", 10).build()));
+        String digest = store.table.digest();
+
+        store.restart();
+
+        assertThat(store.table.digest()).isEqualTo(digest);
+        assertThat(store.holders("account/1").getFirst().token())
+                .isEqualTo(store.holders("account/2").getFirst().token());
+    }
+
+    @Test
     void an_unused_keyspace_has_no_records_and_no_digest() {
         store.run(command().setRange(prefix("a")));
 
