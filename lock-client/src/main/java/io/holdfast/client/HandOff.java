@@ -22,7 +22,8 @@ public sealed interface HandOff {
     record NoSuchTarget() implements HandOff {}
 
     /**
-     * The next holder already holds the lock, or waits for it in another mode or as part of a set. Nothing has changed.
+     * The next holder already holds the lock, or waits for it in another mode, as part of a set, or through another
+     * protocol. Nothing has changed.
      */
     record TargetBusy() implements HandOff {}
 }

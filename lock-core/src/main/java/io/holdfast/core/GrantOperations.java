@@ -4,7 +4,9 @@ import io.holdfast.core.command.Event;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HoldTerms;
@@ -79,20 +81,43 @@ final class GrantOperations {
             removeIfUnused(before.lease);
         }
         grant(lock, lease, token, List.of(), HoldTerms.PLAIN);
+        if (before != null) {
+            leaderChanged(lock);
+        }
     }
 
     private Hold grant(
             Lock lock, LeaseState lease, FencingToken token, List<RequestIdentity> requests, HoldTerms terms) {
         Hold hold = newHold(lock, lease, token, requests, terms);
-        state.emit(
-                new Event.Acquired(lock.name, lease.owner(), lease.label(), hold.token(), terms.mode(), terms.value()));
+        state.emit(new Event.Acquired(
+                lock.name, lease.owner(), lease.label(), hold.token(), terms.mode(), hold.terms.value()));
         return hold;
+    }
+
+    /** {@return the terms with the value that a keyspace has for its request; unchanged for other clients} */
+    HoldTerms withValueOfRequest(LockName name, LeaseState lease, HoldTerms terms) {
+        if (!(lease instanceof LeaseState.OfKey key) || state.featureLevel() < FeatureLevel.CLOSED_GATES) {
+            return terms;
+        }
+        Bytes bytes =
+                Objects.requireNonNull(state.keyspaces.get(key.keyspace())).valueOf(name, key.owner());
+        String value = bytes.length() > Bounds.MAX_VALUE_BYTES
+                ? ""
+                : bytes.toText().filter(it -> Bounds.value(it).isEmpty()).orElse("");
+        return value.equals(terms.value()) ? terms : terms.withValue(value);
+    }
+
+    private void leaderChanged(Lock lock) {
+        if (state.featureLevel() >= FeatureLevel.CLOSED_GATES) {
+            state.tellKeyspaces("", new LockChange.LeaderChanged(lock.name));
+        }
     }
 
     /** Creates a hold. Does not renew the lease: it still counts from the last request of the client (invariant I4). */
     private Hold newHold(
             Lock lock, LeaseState lease, FencingToken token, List<RequestIdentity> requests, HoldTerms terms) {
-        Hold hold = new Hold(lock, lease, token, state.appliedIndex(), state.clockNanos(), requests, terms);
+        HoldTerms withValue = withValueOfRequest(lock.name, lease, terms);
+        Hold hold = new Hold(lock, lease, token, state.appliedIndex(), state.clockNanos(), requests, withValue);
         state.dirty.added(hold);
         lease.attach(hold);
         lock.holders = lock.holders.with(hold);
@@ -267,6 +292,7 @@ final class GrantOperations {
         hold.terms = hold.terms.withValue(value);
         state.dirty.changed(hold);
         state.emit(new Event.ValueChanged(hold.name(), hold.lease.owner(), hold.lease.label(), hold.token(), value));
+        leaderChanged(hold.lock);
     }
 
     /** Releases some permits of a hold, and grants them to the next waiters. */
@@ -322,7 +348,7 @@ final class GrantOperations {
      *
      * @param waiter the place of the new owner in the queue, if it waits
      */
-    Hold handOff(Hold before, LeaseState lease, @Nullable QueuedWaiter waiter) {
+    Hold handOff(Hold before, LeaseState lease, @Nullable QueuedWaiter waiter, FencingToken token) {
         Lock lock = removeHold(before, EndReason.HANDED_OFF);
         HoldTerms terms = before.terms.withValue("");
         List<RequestIdentity> requests = List.of();
@@ -331,7 +357,7 @@ final class GrantOperations {
             requests = waiter.requests;
             terms = waiter.termsOf(lock.name);
         }
-        Hold hold = newHold(lock, lease, state.nextToken(), requests, terms);
+        Hold hold = newHold(lock, lease, token, requests, terms);
         state.emit(new Event.HandedOff(
                 lock.name,
                 before.lease.owner(),
@@ -341,7 +367,7 @@ final class GrantOperations {
                 lease.label(),
                 hold.token(),
                 terms.mode(),
-                terms.value()));
+                hold.terms.value()));
         removeIfUnused(before.lease);
         grantToWaiters(lock);
         return hold;
@@ -361,6 +387,8 @@ final class GrantOperations {
             grantToQueue(lock);
             if (lock.isUnused()) {
                 state.removeLock(lock);
+            } else {
+                leaderChanged(lock);
             }
         }
     }

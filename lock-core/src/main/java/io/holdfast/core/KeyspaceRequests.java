@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The requests of one keyspace: its waiters, and the holds that they become. */
 final class KeyspaceRequests implements KeyspaceQueues {
+    private static final Participant LOCK_DELAY = new Participant("", Optional.empty(), "");
+
     private final String keyspace;
     private final State state;
     private final GrantOperations grants;
@@ -46,15 +48,31 @@ final class KeyspaceRequests implements KeyspaceQueues {
             return List.of();
         }
         return () -> Stream.concat(
-                        lock.queue.all().reversed().stream().map(waiter -> participant(waiter.lease)),
+                        lock.queue.all().reversed().stream().map(waiter -> participant(waiter.lease, "")),
                         Stream.concat(
-                                Stream.ofNullable(lock.delay).map(delay -> new Participant("", Optional.empty())),
-                                lock.holders.all().reversed().stream().map(hold -> participant(hold.lease))))
+                                Stream.ofNullable(lock.delay).map(delay -> LOCK_DELAY),
+                                lock.holders.all().reversed().stream().map(KeyspaceRequests::participant)))
                 .iterator();
     }
 
-    private static Participant participant(LeaseState lease) {
-        return new Participant(lease.keyspace(), Optional.of(lease.owner()));
+    @Override
+    public Optional<Participant> leader(LockName name) {
+        Lock lock = state.lock(name);
+        if (lock == null) {
+            return Optional.empty();
+        }
+        return Optional.ofNullable(lock.holders.first())
+                .map(KeyspaceRequests::participant)
+                .or(() -> Optional.ofNullable(lock.delay).map(delay -> LOCK_DELAY))
+                .or(() -> Optional.ofNullable(lock.queue.first()).map(waiter -> participant(waiter.lease, "")));
+    }
+
+    private static Participant participant(Hold hold) {
+        return participant(hold.lease, hold.terms.value());
+    }
+
+    private static Participant participant(LeaseState lease, String value) {
+        return new Participant(lease.keyspace(), Optional.of(lease.owner()), value);
     }
 
     @Override
@@ -109,6 +127,18 @@ final class KeyspaceRequests implements KeyspaceQueues {
             throw new IllegalArgumentException(
                     "keyspace " + keyspace + " cannot request " + name + " as " + owner + " in mode " + mode);
         }
+        LeaseState lease = newLease(owner, label, principal);
+        RequestedLock requested =
+                new RequestedLock(name, mode instanceof HoldMode.Shared ? HoldTerms.SHARED : HoldTerms.PLAIN);
+        if (lock == null || lock.isOpenTo(mode)) {
+            return Optional.of(
+                    grants.grantRequest(requested, lease, token.get()).token());
+        }
+        var unused = grants.enqueue(List.of(requested), lease, List.of(), Bounds.WAIT_FOREVER);
+        return Optional.empty();
+    }
+
+    private LeaseState newLease(LeaseOwner.OneShot owner, String label, String principal) {
         LeaseState lease = new LeaseState.OfKey(
                 owner,
                 state.nextSequence(),
@@ -119,14 +149,36 @@ final class KeyspaceRequests implements KeyspaceQueues {
                 principal,
                 state.keyspaces);
         leases.add(lease);
-        RequestedLock requested =
-                new RequestedLock(name, mode instanceof HoldMode.Shared ? HoldTerms.SHARED : HoldTerms.PLAIN);
-        if (lock == null || lock.isOpenTo(mode)) {
-            return Optional.of(
-                    grants.grantRequest(requested, lease, token.get()).token());
+        return lease;
+    }
+
+    private @Nullable Hold hold(LockName name, LeaseOwner.OneShot owner) {
+        Lock lock = state.lock(name);
+        return lock == null ? null : lock.holders.of(new OwnerKey(keyspace, owner));
+    }
+
+    @Override
+    public boolean handOver(
+            LockName name, LeaseOwner.OneShot from, LeaseOwner.OneShot to, String principal, FencingToken token) {
+        Hold hold = hold(name, from);
+        if (hold == null) {
+            return false;
         }
-        var unused = grants.enqueue(List.of(requested), lease, List.of(), Bounds.WAIT_FOREVER);
-        return Optional.empty();
+        state.lockChanges.forget(keyspace, name, from);
+        var unused = grants.handOff(hold, newLease(to, hold.lease.label(), principal), null, token);
+        return true;
+    }
+
+    @Override
+    public void publish(LockName name, LeaseOwner.OneShot owner) {
+        Hold hold = hold(name, owner);
+        if (hold != null) {
+            String value =
+                    grants.withValueOfRequest(name, hold.lease, hold.terms).value();
+            if (!value.equals(hold.terms.value())) {
+                grants.proclaim(hold, value);
+            }
+        }
     }
 
     @Override
@@ -147,8 +199,7 @@ final class KeyspaceRequests implements KeyspaceQueues {
 
     @Override
     public Optional<FencingToken> convertToShared(LockName name, LeaseOwner.OneShot owner) {
-        Lock lock = state.lock(name);
-        Hold hold = lock == null ? null : lock.holders.of(new OwnerKey(keyspace, owner));
+        Hold hold = hold(name, owner);
         return hold == null || !(hold.terms.mode() instanceof HoldMode.Exclusive)
                 ? Optional.empty()
                 : Optional.of(grants.convert(hold, List.of(), HoldTerms.SHARED).token());

@@ -3,12 +3,14 @@ package io.holdfast.core;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.OwnerKey;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import java.util.List;
@@ -288,7 +290,8 @@ final class Requests {
         leases.expireDue(handOff.name(), handOff.to());
         CommandContext target = CommandContext.of(targetSession, state.lock(handOff.name()), handOff.to());
         QueuedWaiter waiter = target.waiter();
-        if (target.hold() != null || (waiter != null && !waitsForSameMode(waiter, hold))) {
+        if (target.hold() != null
+                || (waiter == null ? isOfKeyspace(hold.lock, handOff.to()) : !waitsForSameMode(waiter, hold))) {
             return finish(handOff, context, FinishedRequest.Answer.TARGET_BUSY, new Outcome.TargetBusy());
         }
         String before = hold.lease.principal();
@@ -302,9 +305,18 @@ final class Requests {
         LeaseState lease = waiter != null
                 ? waiter.lease
                 : leases.leaseFor(handOff.to(), targetSession, handOff.ttlNanos(), handOff.label(), before);
-        FencingToken token = grants.handOff(hold, lease, waiter).token();
+        FencingToken token =
+                grants.handOff(hold, lease, waiter, state.nextToken()).token();
         remember(handOff, context, FinishedRequest.Answer.HANDED_OFF, token);
         return new Outcome.HandedOff(token);
+    }
+
+    /** A hand-off to a client of another protocol would create a second owner with its name, which nobody renews. */
+    private boolean isOfKeyspace(Lock lock, LeaseOwner owner) {
+        return state.featureLevel() >= FeatureLevel.CLOSED_GATES
+                && state.keyspaces.keySet().stream()
+                        .map(keyspace -> new OwnerKey(keyspace, owner))
+                        .anyMatch(key -> lock.queue.of(key) != null || lock.holders.of(key) != null);
     }
 
     private static boolean waitsForSameMode(QueuedWaiter waiter, Hold hold) {

@@ -214,8 +214,12 @@ class KeyspaceQueuesTest {
 
         @Override
         public void onLockChange(long leaseTimeNanos, LockChange change) {
+            if (change instanceof LockChange.LeaderChanged) {
+                return; // the tests of the doors check what it is for
+            }
             messages.add(new Bytes(
                     switch (change) {
+                        case LockChange.LeaderChanged it -> throw new AssertionError();
                         case LockChange.Granted it -> "granted " + it.owner();
                         case LockChange.Revoking it -> "revoking " + it.owner();
                         case LockChange.Revoked it -> "revoked " + it.owner();

@@ -80,7 +80,8 @@ public final class HandoffCommand extends TokenCommand {
                 throw CommandFailure.no(
                         "TARGET_BUSY",
                         "the new owner holds " + InvisibleCharacters.showName(name)
-                                + " already, or waits for it in another mode or with other locks");
+                                + " already, or waits for it in another mode, with other locks, or at the"
+                                + " etcd or ZooKeeper port");
         };
     }
 

@@ -131,8 +131,8 @@ public sealed interface Outcome {
     record NoSuchTarget() implements Outcome {}
 
     /**
-     * The owner that should get the lock by a hand-off already holds it, or waits for it in another mode or as part of
-     * a set; nothing changed. Retries get the same answer.
+     * The owner that should get the lock by a hand-off already holds it, or waits for it in another mode, as part of a
+     * set or through another protocol; nothing changed. Retries get the same answer.
      */
     record TargetBusy() implements Outcome {}
 
@@ -229,10 +229,17 @@ public sealed interface Outcome {
      * @param reply the reply for the client as the keyspace encodes it
      * @param messages messages for subscribers on every node, encoded in the same way
      * @param isOverLimit whether the reply is a refusal because of a limit of the cluster, for metrics
+     * @param failure a bug that the keyspace has caught, so that it does not stop all nodes; the node must report it
      */
-    record KeyspaceReply(Bytes reply, List<Bytes> messages, boolean isOverLimit) implements Outcome {
+    record KeyspaceReply(Bytes reply, List<Bytes> messages, boolean isOverLimit, Optional<RuntimeException> failure)
+            implements Outcome {
         public KeyspaceReply {
             messages = List.copyOf(messages);
+        }
+
+        /** Creates a reply without a failure. */
+        public KeyspaceReply(Bytes reply, List<Bytes> messages, boolean isOverLimit) {
+            this(reply, messages, isOverLimit, Optional.empty());
         }
 
         /** Creates a reply without messages. */

@@ -92,6 +92,31 @@ public interface HostedKeyspace {
     }
 
     /**
+     * Returns what a {@linkplain KeyspaceQueues request} publishes while it holds its lock, such as the address of a
+     * leader. Called during each grant, from {@link io.holdfast.core.model.FeatureLevel#CLOSED_GATES} on. Changes
+     * nothing, and must not call {@link KeyspaceLocks}.
+     *
+     * @param name the lock
+     * @param owner the name of the request
+     * @return the value. The hold has none unless these bytes are text that {@link io.holdfast.core.model.Bounds#value}
+     *     allows
+     */
+    default Bytes valueOf(LockName name, LeaseOwner.OneShot owner) {
+        return new Bytes("");
+    }
+
+    /**
+     * Returns the locks that a client of this keyspace believes it holds, although the lock table has not granted them.
+     * Only data from before an upgrade can cause this. Changes nothing, and takes little time.
+     *
+     * @param max the maximum number of locks, ≥ 1
+     * @return the locks
+     */
+    default List<LockName> conflicts(int max) {
+        return List.of();
+    }
+
+    /**
      * The lease of a request.
      *
      * @param ttlNanos its TTL, in ns

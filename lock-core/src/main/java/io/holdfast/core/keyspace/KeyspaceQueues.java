@@ -19,8 +19,9 @@ public interface KeyspaceQueues {
      *
      * @param keyspace the id of the keyspace of its request or key; empty for all others
      * @param owner its owner; empty for a lock-delay
+     * @param value what it publishes; empty unless it is a holder
      */
-    record Participant(String keyspace, Optional<LeaseOwner> owner) {
+    record Participant(String keyspace, Optional<LeaseOwner> owner, String value) {
         /** {@return the id of the client, or {@code lock-delay}} */
         public String name() {
             return owner.map(LeaseOwner::toString).orElse("lock-delay");
@@ -35,6 +36,15 @@ public interface KeyspaceQueues {
      * @return the participants; must not be used after a change of the lock table
      */
     Iterable<Participant> ahead(LockName name);
+
+    /**
+     * Returns what all waiters of a lock wait for: its oldest holder, else its lock-delay, else its first waiter.
+     * Expires nothing, so it can be called for a {@link LockChange}.
+     *
+     * @param name the lock
+     * @return the participant; empty if the lock is free
+     */
+    Optional<Participant> leader(LockName name);
 
     /**
      * Tells whether a new request would be granted at once.
@@ -91,6 +101,28 @@ public interface KeyspaceQueues {
      * @param isExpired whether its lease has expired; otherwise its client has ended it
      */
     void withdraw(LockName name, LeaseOwner.OneShot owner, boolean isExpired);
+
+    /**
+     * Passes a hold to another request without a moment in which the lock is free, or gives it a new token.
+     *
+     * @param name the lock
+     * @param from the name of the request that holds it
+     * @param to the name of the new request: {@code from}, or one that this keyspace does not use for this lock yet
+     * @param principal the principal for whose limit the new request counts; empty if there is none
+     * @param token from {@link KeyspaceLocks#nextToken} in this command, and greater than the token of the hold
+     * @return whether {@code from} has held the lock; otherwise nothing has changed
+     */
+    boolean handOver(
+            LockName name, LeaseOwner.OneShot from, LeaseOwner.OneShot to, String principal, FencingToken token);
+
+    /**
+     * Publishes the current {@link HostedKeyspace#valueOf} of a request. Does nothing unless it holds the lock and the
+     * value has changed.
+     *
+     * @param name the lock
+     * @param owner the name of the request
+     */
+    void publish(LockName name, LeaseOwner.OneShot owner);
 
     /**
      * Converts an exclusive hold to a shared one, without a moment in which the lock is free.

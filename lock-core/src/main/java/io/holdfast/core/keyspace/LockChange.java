@@ -21,6 +21,12 @@ public sealed interface LockChange {
     /** A client outside this keyspace was granted the lock, or has started to wait for it. */
     record UsedByOther(LockName name) implements LockChange {}
 
+    /**
+     * The {@linkplain KeyspaceQueues#leader leader} of a lock that stays in use, or its value, can have changed. From
+     * {@link io.holdfast.core.model.FeatureLevel#CLOSED_GATES} on.
+     */
+    record LeaderChanged(LockName name) implements LockChange {}
+
     /** The lock had no holder, waiter or lock-delay for a moment. A keyspace can have taken it since. */
     record Freed(LockName name) implements LockChange {}
 }

@@ -58,6 +58,7 @@ public final class PendingLockChanges {
             case LockChange.Revoking it -> isOwn && !isWithdrawn(next, it.owner());
             case LockChange.Revoked it -> isOwn && !isWithdrawn(next, it.owner());
             case LockChange.UsedByOther it -> !isOwn;
+            case LockChange.LeaderChanged it -> true;
             case LockChange.Freed it -> true;
         };
     }

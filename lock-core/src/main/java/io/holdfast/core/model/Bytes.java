@@ -1,6 +1,9 @@
 package io.holdfast.core.model;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.Optional;
 
 /**
  * An immutable sequence of bytes: a command, reply or message of a keyspace.
@@ -28,6 +31,17 @@ public record Bytes(String latin1) {
             }
         }
         return new Bytes(text);
+    }
+
+    /** {@return a text in UTF-8} */
+    public static Bytes ofText(String text) {
+        return of(text.getBytes(UTF_8));
+    }
+
+    /** {@return the text that these bytes are in UTF-8; empty if they are no valid UTF-8} */
+    public Optional<String> toText() {
+        String text = new String(toArray(), UTF_8);
+        return ofText(text).equals(this) ? Optional.of(text) : Optional.empty(); // invalid bytes were replaced
     }
 
     /** {@return the number of bytes} */

@@ -3,7 +3,7 @@ package io.holdfast.core.model;
 /** Feature levels. A cluster uses the commands of a level when all its nodes support that level. */
 public final class FeatureLevel {
     /** The highest feature level that this version supports. */
-    public static final int NEWEST = 8;
+    public static final int NEWEST = 9;
 
     /** From this feature level on, log entries and events contain the leader's wall time. */
     public static final int WALL_TIMES = 3;
@@ -46,6 +46,12 @@ public final class FeatureLevel {
 
     /** From this feature level on, the store contains the nodes and sessions of ZooKeeper clients. */
     public static final int ZOOKEEPER = 8;
+
+    /**
+     * From this feature level on, the stored state decides which etcd keys and ZooKeeper nodes are locks, a request is
+     * refused if no gate can make its client wait, and the value of a leader is visible to all protocols.
+     */
+    public static final int CLOSED_GATES = 9;
 
     private FeatureLevel() {}
 }

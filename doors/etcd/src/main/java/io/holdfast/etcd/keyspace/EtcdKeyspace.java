@@ -95,6 +95,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
     public Outcome.KeyspaceReply execute(long leaseTimeNanos, Bytes encoded, Budget budget) {
         KeyWrites writes = new KeyWrites(state, locks);
         EtcdError error;
+        Optional<RuntimeException> bug = Optional.empty();
         try {
             budget.chargeMemory(16L * encoded.length());
             EtcdCommand command = EtcdCommand.parseFrom(encoded.toArray());
@@ -109,11 +110,12 @@ public final class EtcdKeyspace implements HostedKeyspace {
             error = EtcdError.own(EtcdCode.INVALID_ARGUMENT, "the request is malformed or nested too deeply");
         } catch (RuntimeException e) {
             // A bug. It happens on every node, and must not stop all of them at this log entry.
+            bug = Optional.of(e);
             error = EtcdError.own(
                     EtcdCode.INTERNAL, "internal error: " + e.getClass().getSimpleName());
         }
         writes.undo();
-        return new Outcome.KeyspaceReply(error.toReply(), List.of(), error.code() == EtcdCode.RESOURCE_EXHAUSTED);
+        return new Outcome.KeyspaceReply(error.toReply(), List.of(), error.code() == EtcdCode.RESOURCE_EXHAUSTED, bug);
     }
 
     private EtcdReply commit(EtcdCommand command, EtcdRequest request) {

@@ -121,17 +121,19 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
     @Override
     public Outcome.KeyspaceReply execute(long leaseTimeNanos, Bytes command, Budget budget) {
         Keyspace.Result result;
+        Optional<RuntimeException> bug = Optional.empty();
         try {
             result = keyspace.execute(leaseTimeNanos, KeyRecord.split(command.latin1()), budget);
         } catch (RuntimeException e) {
             // A bug. It happens on every node, and must not stop all of them at this log entry.
+            bug = Optional.of(e);
             result = new Keyspace.Result(
                     new RedisReply.ErrorReply(
                             "ERR internal error: " + e.getClass().getSimpleName()),
                     List.of());
         }
         Bytes reply = encodeReply(result.reply());
-        return new Outcome.KeyspaceReply(reply, encodeMessages(result.messages()), isOverLimit(reply.latin1()));
+        return new Outcome.KeyspaceReply(reply, encodeMessages(result.messages()), isOverLimit(reply.latin1()), bug);
     }
 
     private static List<Bytes> encodeMessages(List<KeyspaceMessage> messages) {

@@ -115,6 +115,7 @@ final class LockClaims {
                 }
             }
             case LockChange.UsedByOther it -> {} // it is behind all nodes
+            case LockChange.LeaderChanged it -> {}
         }
     }
 

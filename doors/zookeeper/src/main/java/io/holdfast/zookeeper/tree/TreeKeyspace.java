@@ -7,6 +7,7 @@ import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.keyspace.LockChange;
+import io.holdfast.core.keyspace.OverBudgetException;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LeaseOwner;
@@ -126,6 +127,7 @@ public final class TreeKeyspace implements HostedKeyspace {
         String body = "";
         int error = KeeperError.OK;
         int errorOfPart = KeeperError.OK;
+        Optional<RuntimeException> bug = Optional.empty();
         try {
             switch (KeeperRequest.read(new JuteReader(command.request()))) {
                 case KeeperRequest.Read it -> body = new TreeReads(tree, session.id, access, budget).answer(it);
@@ -150,6 +152,7 @@ public final class TreeKeyspace implements HostedKeyspace {
             // Also a bug, which happens on every node and must not stop all of them at this log entry.
             update.rollBack();
             error = e instanceof KeeperFailure it ? it.error() : KeeperError.SYSTEM_ERROR;
+            bug = Optional.of(e).filter(it -> !(it instanceof KeeperFailure || it instanceof OverBudgetException));
         }
         int cause = error == KeeperError.OK ? errorOfPart : error;
         sessions.replied(session, locks.lastToken());
@@ -157,7 +160,8 @@ public final class TreeKeyspace implements HostedKeyspace {
                 new TreeReply(TreeReply.Status.EXECUTED, session.zxid, error, cause == KeeperError.NO_AUTH, body)
                         .encode(),
                 update.messages(),
-                cause == KeeperError.SYSTEM_ERROR);
+                cause == KeeperError.SYSTEM_ERROR && bug.isEmpty(),
+                bug);
     }
 
     private void end(TreeSession session, LockClaims claims) {
