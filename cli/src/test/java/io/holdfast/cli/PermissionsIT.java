@@ -213,6 +213,23 @@ class PermissionsIT {
     }
 
     @Test
+    void a_release_by_the_token_of_a_client_of_another_protocol_points_to_revoke() throws Exception {
+        try (Redis redis = new Redis(redisPorts.getFirst());
+                HoldfastClient client =
+                        HoldfastClient.builder().endpoints(endpoints).build()) {
+            assertThat(redis.call("SET job me NX PX 600000")).isEqualTo("+OK");
+            long token =
+                    client.get("job", false).orElseThrow().holders().getFirst().token();
+
+            CommandLineRun release = run("release", "job", "--token", Long.toString(token));
+
+            assertThat(release.code()).isEqualTo(1);
+            assertThat(release.err())
+                    .contains("through another protocol", "'holdfast revoke' with --if-token " + token);
+        }
+    }
+
+    @Test
     void redis_clients_have_the_same_permissions() throws Exception {
         String admin = Files.readString(token("ops")).strip();
         assertThat(run("auth", "create", "shop", "--allow", "acquire=orders/", "--allow", "read=stock/")

@@ -76,12 +76,29 @@ public final class ReleaseCommand extends ClientCommand {
             case ReleaseResult.Released it ->
                 print(json(it.token()).put("released", true), all() + " released (token " + it.token() + ")");
             case ReleaseResult.PermitsReleased it -> printPermits(it);
-            case ReleaseResult.NotHeld no -> throw LockText.notHeld(shown(), no.holder());
+            case ReleaseResult.NotHeld no -> throw notHeld(client, no);
             case ReleaseResult.FewerPermits no ->
                 throw CommandFailure.no("FEWER_PERMITS", shown() + " is held with only " + no.held() + " permits");
             case ReleaseResult.NoSemaphore no ->
                 throw CommandFailure.no("OTHER_KIND", shown() + " is a lock, not a semaphore");
         };
+    }
+
+    /** A release by the token of a current hold fails only if that hold belongs to a client of another protocol. */
+    private CommandFailure notHeld(HoldfastClient client, ReleaseResult.NotHeld no) throws InterruptedException {
+        if (hold.ownerIfNamed().isEmpty() && no.holder().isPresent()) {
+            long token = hold.token().orElseThrow();
+            for (String name : names) {
+                if (client.check(name, token) instanceof TokenCheck.Current) {
+                    return CommandFailure.no(
+                            "NOT_HELD",
+                            InvisibleCharacters.showName(name)
+                                    + " is held through another protocol, so only its client can release it; to take"
+                                    + " it away, use 'holdfast revoke' with --if-token " + token);
+                }
+            }
+        }
+        return LockText.notHeld(shown(), no.holder());
     }
 
     private ReleaseResult release(HoldfastClient client) throws InterruptedException {
