@@ -10,6 +10,14 @@ public interface DoorCluster {
     /** {@return the name of the cluster in the configuration} */
     String name();
 
+    /**
+     * {@return what tells this cluster from an earlier one with the same name, such as the source of its backup} It is
+     * the name while the node knows nothing better.
+     */
+    default String id() {
+        return name();
+    }
+
     /** {@return the id of this node} */
     String nodeId();
 

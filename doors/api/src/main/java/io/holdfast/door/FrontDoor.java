@@ -8,8 +8,8 @@ import java.util.List;
 /**
  * Lets the clients of another protocol use Holdfast. {@code docs/doors.md} explains how to add a door.
  *
- * <p>The node gives each door the keys {@code bind.NAME} and {@code NAME.max-connections}, a port with TLS, limits and
- * metrics, and a way to the leader.
+ * <p>The node gives each door the keys {@code bind.NAME}, {@code NAME.max-connections} and
+ * {@code NAME.max-buffer-bytes}, a port with TLS, limits and metrics, and a way to the leader.
  */
 public interface FrontDoor {
     /** {@return the replicated state of this door, which every node has, also if the door has no port there} */

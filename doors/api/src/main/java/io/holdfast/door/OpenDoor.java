@@ -4,6 +4,8 @@ import io.holdfast.core.command.Event;
 import io.holdfast.core.model.Bytes;
 import io.netty.channel.Channel;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** Serves the clients of a door on one node. The node owns the port and the threads, and closes them. Thread safe. */
 @FunctionalInterface
@@ -29,4 +31,14 @@ public interface OpenDoor {
 
     /** Receives the events of the lock table after each log entry. Must be quick, because it delays the next entry. */
     default void onEvents(List<Event> events) {}
+
+    /**
+     * Tells clients to move, because the node is about to stop. The port accepts no more connections, and commands
+     * still work. The node waits a short time for the result.
+     *
+     * @return completes when no client waits for a reply
+     */
+    default CompletionStage<Void> drain() {
+        return CompletableFuture.completedFuture(null);
+    }
 }

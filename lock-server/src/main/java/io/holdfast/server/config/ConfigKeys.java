@@ -242,6 +242,7 @@ public final class ConfigKeys {
                 all.add(advertise(door));
             }
             all.add(maxConnections(door));
+            all.add(maxBufferBytes(door));
             door.settings().forEach(setting -> all.add(of(door, setting)));
         }
         return all;
@@ -276,6 +277,18 @@ public final class ConfigKeys {
                 1,
                 1_000_000,
                 "Maximum number of connections of " + door.protocol() + " clients; more are closed at once.");
+    }
+
+    /** {@return the key that limits the memory of all connections of a door} */
+    public static ConfigKey<Long> maxBufferBytes(FrontDoor door) {
+        return size(
+                door.name() + ".max-buffer-bytes",
+                "32MiB",
+                "32MiB",
+                "4GiB",
+                "Maximum memory for the requests, replies and watches of all " + door.protocol()
+                        + " clients; above it, the connection that holds most is closed. If you raise it, raise the"
+                        + " heap by as much.");
     }
 
     /** {@return the key for a setting of a door} */

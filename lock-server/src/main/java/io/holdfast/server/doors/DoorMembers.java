@@ -219,6 +219,12 @@ public final class DoorMembers implements BindableService {
         }
 
         @Override
+        public String id() {
+            String id = cluster.clusterId();
+            return id.isEmpty() ? name() : id;
+        }
+
+        @Override
         public String nodeId() {
             return nodeId;
         }

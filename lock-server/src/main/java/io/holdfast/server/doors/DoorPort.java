@@ -13,6 +13,7 @@ import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.doors.EarlyRequests.Progress;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.ConnectionBuffers;
 import io.holdfast.server.net.LimitedServerChannel;
@@ -31,12 +32,15 @@ import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The port of one door: accepts connections within the limits, adds TLS, and passes them to the door. */
 public final class DoorPort implements AutoCloseable {
@@ -47,7 +51,9 @@ public final class DoorPort implements AutoCloseable {
 
     private final EventLoopGroup threads;
     private final ServerBootstrap server;
+    private final OpenDoor opened;
     private final DoorNotifier notifier;
+    private volatile @Nullable Channel listening;
 
     /**
      * Opens a door, which does not listen yet.
@@ -60,7 +66,6 @@ public final class DoorPort implements AutoCloseable {
         FrontDoor door = endpoint.door();
         threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory(door.name(), true));
         Services services = new Services(endpoint, config, members.of(door), threads);
-        OpenDoor opened;
         try {
             opened = door.open(services);
         } catch (IOException e) {
@@ -70,10 +75,12 @@ public final class DoorPort implements AutoCloseable {
         AccessControl access = security.access();
         ClientLimits.Port port = ClientLimits.Port.of(door);
         PortCounts counts = access.limits().counts(port);
-        ConnectionBuffers buffers = new ConnectionBuffers(ConnectionBuffers.MAX_BYTES);
+        ConnectionBuffers buffers = new ConnectionBuffers(config.get(ConfigKeys.maxBufferBytes(door)));
         Optional<SslContext> tls = security.certificates().map(NodeCertificates::serverContext);
         int maxConnections = config.get(ConfigKeys.maxConnections(door));
         ChannelFactory<ServerChannel> limited = () -> new LimitedServerChannel(maxConnections, port, access.limits());
+        Supplier<Progress> progress = () -> progress(endpoint, access, services.cluster());
+        Duration leaderWait = config.get(ConfigKeys.LEADER_WAIT);
         notifier = new DoorNotifier(door, opened, endpoint.localReplies());
         server = new ServerBootstrap()
                 .group(threads)
@@ -84,17 +91,20 @@ public final class DoorPort implements AutoCloseable {
                     protected void initChannel(Channel client) {
                         tls.ifPresent(it -> client.pipeline().addLast(it.newHandler(client.alloc())));
                         CountedLimits limits = new CountedLimits(buffers.open(client, counts), buffers, counts);
-                        opened.serve(
-                                client,
-                                new DoorConnection(
-                                        endpoint,
-                                        access,
-                                        client.remoteAddress(),
-                                        limits,
-                                        services.maxCommandBytes(),
-                                        client));
+                        DoorConnection connection = new DoorConnection(
+                                endpoint, access, client.remoteAddress(), limits, services.maxCommandBytes(), client);
+                        client.pipeline().addLast(new EarlyRequests(progress, limits, leaderWait));
+                        opened.serve(client, connection);
                     }
                 });
+    }
+
+    private static Progress progress(DoorEndpoint endpoint, AccessControl access, DoorCluster cluster) {
+        boolean hasCaughtUp = endpoint.hasCaughtUp();
+        if (access.knowsPermissions()) {
+            return hasCaughtUp ? Progress.CAUGHT_UP : Progress.KNOWS_PERMISSIONS;
+        }
+        return cluster.leaderId().isPresent() ? Progress.CATCHES_UP : Progress.SEEKS_LEADER;
     }
 
     /** Starts to listen. The {@link #notifier} must get log entries before, so that no subscriber misses a message. */
@@ -103,6 +113,19 @@ public final class DoorPort implements AutoCloseable {
         if (!bound.isSuccess()) {
             throw new IOException("cannot listen on " + address, bound.cause());
         }
+        listening = bound.channel();
+    }
+
+    /** Accepts no more connections, and gives the door some time to answer its clients and to send them away. */
+    public void drain(Duration timeout) {
+        Channel socket = listening;
+        if (socket != null) {
+            socket.close().awaitUninterruptibly(timeout.toMillis());
+        }
+        opened.drain()
+                .toCompletableFuture()
+                .completeOnTimeout(null, timeout.toNanos(), TimeUnit.NANOSECONDS)
+                .join();
     }
 
     private record Services(

@@ -13,7 +13,7 @@ import java.util.Set;
  * holds most is closed, so a client that does not read cannot push out the others. Thread safe.
  */
 public final class ConnectionBuffers {
-    /** The limit for the connections of one port. */
+    /** The limit for the connections of the HTTP port. Each door has a setting. */
     public static final long MAX_BYTES = 32L << 20;
 
     private final long maxBytes;

@@ -454,6 +454,7 @@ public final class Node implements AutoCloseable {
         LOG.info("Node {} is stopping", config.node());
         cluster.expectStop();
         door.setServing(false);
+        doorPorts.forEach(port -> port.drain(DOOR_TIMEOUT));
         try {
             transferLeadership();
             // Before the server closes, so that waiting clients learn that they should ask another node.

@@ -114,6 +114,27 @@ class RedisPortIT {
     }
 
     @Test
+    void a_higher_limit_for_buffers_keeps_clients_that_do_not_read() throws Exception {
+        start("redis: {max-buffer-bytes: 256MiB}\n");
+        Client reader = new Client();
+        assertThat(reader.call("EVAL \"return redis.call('set', 'v', string.rep('x', 1000000))\" 0"))
+                .isEqualTo("+OK");
+
+        List<Client> others = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            others.add(new Client());
+            others.getLast().send("GET v", 15);
+            others.getLast().send("INCR executed", 1);
+        }
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> reader.call("INCRBY executed 0").equals(":6"));
+
+        for (Client other : others) {
+            assertThat(other.receives(30)).isTrue();
+        }
+    }
+
+    @Test
     void a_client_that_reads_gets_all_large_replies_and_clients_that_do_not_are_closed() throws Exception {
         start("");
         Client reader = new Client();

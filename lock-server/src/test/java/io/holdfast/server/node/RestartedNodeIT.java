@@ -118,12 +118,34 @@ class RestartedNodeIT {
         assertThat(List.of(redis(0, "EXISTS a"), redis(1, "EXISTS a"))).containsOnly(":0");
     }
 
+    @Test
+    void a_command_waits_until_its_restarted_node_has_caught_up() throws Exception {
+        // A cluster that has had a principal knows its permissions only with a leader.
+        change("{'setPermissions': {'name': 'ops', 'permissions': [{'permission': 'ADMIN'}]}}");
+        stopAll();
+        start(0, "grpc: {leader-wait: 30s}\n");
+
+        try (Socket socket =
+                new Socket(redisPorts.get(0).host(), redisPorts.get(0).port())) {
+            socket.setSoTimeout((int) PATIENCE.toMillis());
+            socket.getOutputStream().write("EXISTS a\r\n".getBytes(UTF_8));
+            start(1);
+
+            assertThat(new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8)).readLine())
+                    .isEqualTo(":0");
+        }
+    }
+
     private void start(int node) throws Exception {
+        start(node, "");
+    }
+
+    private void start(int node, String settings) throws Exception {
         String id = members.get(node).id();
         Path file = Files.writeString(
                 root.resolve(id + ".yaml"),
                 ConfigText.of("test", id, root.resolve(id), members) + "bind:\n  http: " + httpPorts.get(node)
-                        + "\n  redis: " + redisPorts.get(node) + "\n");
+                        + "\n  redis: " + redisPorts.get(node) + "\n" + settings);
         running.put(node, Node.start(ConfigFile.load(file), reason -> {}));
     }
 

@@ -1,0 +1,89 @@
+package io.holdfast.server.doors;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.server.doors.EarlyRequests.Progress;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class EarlyRequestsTest {
+    private static final Duration LEADER_WAIT = Duration.ofSeconds(2);
+
+    private Progress progress = Progress.SEEKS_LEADER;
+    private long countedBytes;
+    private final EmbeddedChannel channel = new EmbeddedChannel();
+
+    @BeforeEach
+    void connect() {
+        channel.freezeTime();
+        channel.pipeline().addLast(new EarlyRequests(() -> progress, bytes -> countedBytes += bytes, LEADER_WAIT));
+    }
+
+    @Test
+    void requests_wait_in_their_order_for_as_long_as_the_node_catches_up() {
+        progress = Progress.CATCHES_UP;
+        ByteBuf first = send(1);
+        ByteBuf second = send(EarlyRequests.MAX_BYTES);
+
+        pass(LEADER_WAIT.multipliedBy(10));
+        assertThat(channel.inboundMessages()).isEmpty();
+        assertThat(channel.config().isAutoRead()).isFalse();
+        assertThat(countedBytes).isEqualTo(1 + EarlyRequests.MAX_BYTES);
+
+        progress = Progress.CAUGHT_UP;
+        ByteBuf third = send(3);
+        pass(Duration.ofMillis(EarlyRequests.POLL_MILLIS));
+        assertThat(channel.inboundMessages()).containsExactly(first, second, third);
+        assertThat(channel.config().isAutoRead()).isTrue();
+        assertThat(countedBytes).isZero();
+    }
+
+    @Test
+    void without_a_leader_the_door_gets_a_request_after_the_wait_for_a_leader() {
+        send(1);
+
+        pass(LEADER_WAIT.minusMillis(EarlyRequests.POLL_MILLIS));
+        assertThat(channel.inboundMessages()).isEmpty();
+        pass(Duration.ofMillis(EarlyRequests.POLL_MILLIS));
+        assertThat(channel.inboundMessages()).hasSize(1);
+    }
+
+    @Test
+    void a_connection_that_was_served_without_a_leader_waits_when_the_node_finds_one() {
+        progress = Progress.KNOWS_PERMISSIONS;
+        ByteBuf served = send(1);
+
+        progress = Progress.CATCHES_UP;
+        send(2);
+
+        assertThat(channel.inboundMessages()).containsExactly(served);
+    }
+
+    @Test
+    void the_requests_of_a_client_that_has_left_are_dropped() {
+        ByteBuf request = send(1);
+
+        channel.close().syncUninterruptibly();
+
+        assertThat(request.refCnt()).isZero();
+        assertThat(channel.inboundMessages()).isEmpty();
+    }
+
+    private ByteBuf send(int bytes) {
+        ByteBuf request = Unpooled.wrappedBuffer(new byte[bytes]);
+        channel.writeInbound(request);
+        return request;
+    }
+
+    private void pass(Duration time) {
+        for (long i = 0; i < time.toMillis() / EarlyRequests.POLL_MILLIS; i++) {
+            channel.advanceTimeBy(EarlyRequests.POLL_MILLIS, TimeUnit.MILLISECONDS);
+            channel.runPendingTasks();
+        }
+    }
+}
