@@ -109,7 +109,9 @@ class EtcdPortIT {
             assertThat(send(member.id(), "http", "/v1/snapshot", "{}").join().statusCode())
                     .isEqualTo(200);
         }
+        assertThat(event(first)).isEqualTo("PUT job-state");
         stopNodes();
+        assertThat(first.next()).contains("etcdserver: server stopped");
         start(FeatureLevel.NEWEST, "header");
 
         Iterator<String> resumed = watch("n2", token + 1);

@@ -19,6 +19,7 @@ import io.holdfast.etcd.v1.EmptyResponse;
 import io.holdfast.etcd.v1.EtcdCommand;
 import io.holdfast.etcd.v1.EtcdReply;
 import io.holdfast.etcd.v1.HistoryRecord;
+import io.holdfast.etcd.v1.KeyValue;
 import io.holdfast.etcd.v1.LeaseRecord;
 import io.holdfast.etcd.v1.RequestOp;
 import io.holdfast.etcd.v1.RevisionsRecord;
@@ -330,5 +331,10 @@ public final class EtcdKeyspace implements HostedKeyspace {
             sum += new Digest().add(stored.getKey()).add(stored.getValue()).value();
         }
         return sum;
+    }
+
+    /** {@return the present state of a key} */
+    public Optional<KeyValue> find(String key) {
+        return Optional.ofNullable(state.key(key)).map(StoredKeyValue::getKv);
     }
 }

@@ -43,7 +43,7 @@ final class ClusterAnswers {
         answered.accumulate(revision);
         DoorCluster cluster = node.cluster();
         return ResponseHeader.newBuilder()
-                .setClusterId(id(cluster.name()))
+                .setClusterId(id(cluster.id()))
                 .setMemberId(id(cluster.nodeId()))
                 .setRevision(revision)
                 .setRaftTerm(cluster.term())

@@ -7,6 +7,7 @@ import com.google.protobuf.Parser;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
+import io.holdfast.door.DoorCluster;
 import io.holdfast.etcd.keyspace.EtcdCode;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.keyspace.KeyRange;
@@ -49,12 +50,27 @@ final class EtcdCall {
 
         /** Reports that the client has read responses. */
         default void onWritable() {}
+
+        /** {@return whether a command is under way whose reply the client should get before the node stops} */
+        default boolean awaitsReply() {
+            return false;
+        }
     }
 
     /** The memory of a call, and of a command or response on its way, without the message. */
     private static final int CALL_BYTES = 1024;
 
     static final int MESSAGE_BYTES = 256;
+
+    /** The pause before a refused command is repeated. The limit of requests starts again each second. */
+    private static final int RETRY_MILLIS = 250;
+
+    private static final int STOP_POLL_MILLIS = 5;
+
+    /** Clients repeat a call at another node after this error of etcd. */
+    static final EtcdError STOPPED = new EtcdError(EtcdCode.UNAVAILABLE, "etcdserver: server stopped");
+
+    static final EtcdError DEADLINE_EXCEEDED = new EtcdError(EtcdCode.DEADLINE_EXCEEDED, "context deadline exceeded");
 
     /** etcd clients send a token without this scheme, and clients of the HTTP API with it. */
     private static final String BEARER = "Bearer ";
@@ -91,9 +107,18 @@ final class EtcdCall {
 
     // ---- for the transport
 
-    /** Refuses the call at once if it cannot succeed, before its requests are read. */
-    void start() {
+    /**
+     * Refuses the call at once if it cannot succeed, before its requests are read.
+     *
+     * @param grpcTimeout the header {@code grpc-timeout}; empty if there is none
+     */
+    void start(String grpcTimeout) {
         guarded(() -> {
+            if (!grpcTimeout.isEmpty()) {
+                // The client cancels the call too, but not if it is frozen or its connection is dead.
+                Future<?> deadline = after(GrpcTimeout.millis(grpcTimeout), () -> fail(DEADLINE_EXCEEDED));
+                whenClosed(() -> deadline.cancel(false));
+            }
             if (requiresLeader && connection.node().cluster().leaderId().isEmpty()) {
                 throw EtcdError.NO_LEADER.exception();
             }
@@ -101,7 +126,7 @@ final class EtcdCall {
                 caller();
             }
             if (method.streamsResponses()) {
-                endIfLeaderIsLost();
+                endIfNodeCannotServe();
             }
         });
     }
@@ -230,8 +255,9 @@ final class EtcdCall {
         }
     }
 
-    /** For a call that lasts long: ends it if it requires a leader and the node has lost its majority. */
-    void endIfLeaderIsLost() {
+    /** For a call that lasts long: ends it if the node stops, or if it requires a leader and there is no majority. */
+    void endIfNodeCannotServe() {
+        whenClosed(connection.whenStopping(this::endBecauseOfStop));
         if (requiresLeader) {
             every(1, () -> {
                 if (!connection.node().cluster().isServing()) {
@@ -239,6 +265,16 @@ final class EtcdCall {
                 }
             });
         }
+    }
+
+    private void endBecauseOfStop() {
+        var unused = after(STOP_POLL_MILLIS, () -> {
+            if (handler.awaitsReply()) {
+                endBecauseOfStop();
+            } else {
+                fail(STOPPED);
+            }
+        });
     }
 
     /** {@return the caller with its current permissions} Throws {@link EtcdError.Thrown} if it has none. */
@@ -271,6 +307,28 @@ final class EtcdCall {
     /** Submits a command, and ends the call if it fails. */
     void submit(EtcdCommand.Builder command, Consumer<EtcdReply> onReply) {
         submit(command, onReply, this::fail);
+    }
+
+    /** Submits a command of a call that lasts long, and repeats it while it is refused because of load. */
+    void submitUntilAccepted(EtcdCommand.Builder command, Consumer<EtcdReply> onReply) {
+        submitUntilAccepted(command, onReply, this::fail);
+    }
+
+    void submitUntilAccepted(EtcdCommand.Builder command, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
+        submit(command, onReply, error -> {
+            if (isCausedByLoad(error)) {
+                var unused = after(RETRY_MILLIS, () -> submitUntilAccepted(command, onReply, onError));
+            } else {
+                onError.accept(error);
+            }
+        });
+    }
+
+    /** {@return whether the limit of requests or an overloaded leader has refused a command} */
+    boolean isCausedByLoad(EtcdError error) {
+        DoorCluster cluster = connection.node().cluster();
+        return error.equals(EtcdError.TOO_MANY_REQUESTS)
+                || (error.equals(EtcdError.NO_LEADER) && cluster.leaderId().isPresent() && cluster.isServing());
     }
 
     /** Submits a command. Exactly one of the two functions is called, also if the call is closed by then. */

@@ -6,8 +6,11 @@ import io.holdfast.door.DoorContext;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What the calls of one connection share. Used only by the thread of the connection. */
@@ -25,6 +28,9 @@ final class EtcdConnection {
     private @Nullable DoorClient lastClient;
 
     private boolean wasAuthenticated;
+
+    private final Set<Runnable> stopActions = new LinkedHashSet<>();
+    private boolean isStopping;
 
     EtcdConnection(
             DoorContext node,
@@ -69,6 +75,23 @@ final class EtcdConnection {
 
     boolean hasTls() {
         return hasTls;
+    }
+
+    /** Runs an action when the node begins to stop, or at once if it has. Returns what cancels that. */
+    Runnable whenStopping(Runnable action) {
+        if (isStopping) {
+            action.run();
+        } else {
+            stopActions.add(action);
+        }
+        return () -> stopActions.remove(action);
+    }
+
+    /** Tells the client to use another node. */
+    void stop() {
+        isStopping = true;
+        List.copyOf(stopActions).forEach(Runnable::run);
+        stopActions.clear();
     }
 
     /** {@return whether the connection has shown valid credentials, or needs none} */

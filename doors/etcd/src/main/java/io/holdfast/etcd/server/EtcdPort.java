@@ -6,6 +6,10 @@ import io.holdfast.door.DoorContext;
 import io.holdfast.door.OpenDoor;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** Serves the etcd clients of one node. */
@@ -14,6 +18,9 @@ final class EtcdPort implements OpenDoor {
     private final KeyWatches watches;
     private final ClusterAnswers cluster;
     private final WaitingReplies replies = new WaitingReplies();
+
+    /** Each open connection, and what completes when it is closed. */
+    private final Map<EtcdConnection, CompletableFuture<Void>> connections = new ConcurrentHashMap<>();
 
     EtcdPort(DoorContext node) {
         this.node = node;
@@ -32,9 +39,20 @@ final class EtcdPort implements OpenDoor {
                             .findFirst()
                             .orElse(""));
         }
-        channel.pipeline()
-                .addLast(new ProtocolDetector(
-                        new EtcdConnection(node, watches, cluster, replies, channel, client, tls != null)));
+        EtcdConnection connection = new EtcdConnection(node, watches, cluster, replies, channel, client, tls != null);
+        CompletableFuture<Void> closed = new CompletableFuture<>();
+        connections.put(connection, closed);
+        var unused = channel.closeFuture().addListener(done -> {
+            connections.remove(connection);
+            closed.complete(null);
+        });
+        channel.pipeline().addLast(new ProtocolDetector(connection));
+    }
+
+    @Override
+    public CompletionStage<Void> drain() {
+        connections.keySet().forEach(it -> it.thread().execute(it::stop));
+        return CompletableFuture.allOf(connections.values().toArray(CompletableFuture[]::new));
     }
 
     @Override

@@ -94,7 +94,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
                     headers.get(TOKEN, headers.get(HttpHeaderNames.AUTHORIZATION, ""))
                             .toString(),
                     headers.contains(HAS_LEADER, "true", false));
-            call.start();
+            call.start(headers.get(GrpcTimeout.HEADER, "").toString());
         } catch (EtcdError.Thrown e) {
             responses.end(e.error());
         }
@@ -117,6 +117,10 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
                 unread = Unpooled.buffer(input.readableBytes()).writeBytes(input);
             }
             if (haveRequestsEnded && !open.isClosed()) {
+                if (unread.isReadable()) {
+                    throw EtcdError.own(EtcdCode.INTERNAL, "the stream ends inside a request")
+                            .exception();
+                }
                 open.onRequestsEnded();
             }
         });

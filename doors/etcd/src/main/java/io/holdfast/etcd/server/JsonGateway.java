@@ -11,6 +11,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -33,7 +34,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the JSON gateway, {@code /version} and {@code /health} on an HTTP/1.1 connection or an HTTP/2 stream. */
+/** Serves the JSON gateway, {@code /version} and the health checks on an HTTP/1.1 connection or an HTTP/2 stream. */
 final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
     /** A connection without a request under way is closed after this time. */
     private static final int IDLE_SECONDS = 120;
@@ -57,6 +58,17 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         closeIfIdle(context.channel());
+        if (!isHttp2) {
+            var unused = connection.whenStopping(() -> closeAfterResponse(context));
+        }
+    }
+
+    private void closeAfterResponse(ChannelHandlerContext context) {
+        if (exchange != null && !exchange.isAnswered) {
+            exchange.keepsAlive = false;
+        } else {
+            var unused = context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+        }
     }
 
     private void closeIfIdle(Channel channel) {
@@ -164,9 +176,21 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
                 boolean isServing = connection.node().cluster().isServing();
                 json.addProperty("health", Boolean.toString(isServing));
                 answer(isServing ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE, json);
+            } else if (path.equals("/livez")) {
+                answerCheck(true);
+            } else if (path.equals("/readyz")) {
+                answerCheck(connection.node().cluster().isServing());
             } else {
                 startCall(EtcdMethods.json(path), request);
             }
+        }
+
+        private void answerCheck(boolean isFine) {
+            answer(
+                    isFine ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE,
+                    Unpooled.copiedBuffer(
+                            isFine ? "ok\n" : "[-]linearizable_read failed: this node cannot serve\n", UTF_8),
+                    HttpHeaderValues.TEXT_PLAIN);
         }
 
         private void startCall(EtcdMethod method, HttpRequest request) {
@@ -182,7 +206,7 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
                     this,
                     request.headers().get(HttpHeaderNames.AUTHORIZATION, ""),
                     request.headers().contains("Grpc-Metadata-hasleader", "true", true));
-            call.start();
+            call.start(request.headers().get(GrpcTimeout.HEADER, ""));
         }
 
         void read(HttpContent content) {
@@ -258,7 +282,9 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
         private void startChunks() {
             if (!hasSentHeaders) {
                 hasSentHeaders = true;
-                HttpResponse head = withHeaders(new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK));
+                HttpResponse head = withHeaders(
+                        new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK),
+                        HttpHeaderValues.APPLICATION_JSON);
                 HttpUtil.setTransferEncodingChunked(head, true);
                 var unused = channel.write(head);
             }
@@ -288,14 +314,18 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
             answer(status, bytes(json));
         }
 
-        private void answer(HttpResponseStatus status, ByteBuf text) {
-            HttpResponse response = withHeaders(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, text));
+        private void answer(HttpResponseStatus status, ByteBuf json) {
+            answer(status, json, HttpHeaderValues.APPLICATION_JSON);
+        }
+
+        private void answer(HttpResponseStatus status, ByteBuf text, CharSequence type) {
+            HttpResponse response = withHeaders(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, text), type);
             HttpUtil.setContentLength(response, text.readableBytes());
             finish(response, text.readableBytes());
         }
 
-        private HttpResponse withHeaders(HttpResponse response) {
-            response.headers().set(HttpHeaderNames.CONTENT_TYPE, HttpHeaderValues.APPLICATION_JSON);
+        private HttpResponse withHeaders(HttpResponse response, CharSequence type) {
+            response.headers().set(HttpHeaderNames.CONTENT_TYPE, type);
             HttpUtil.setKeepAlive(response, keepsAlive && !isPipelined);
             return response;
         }

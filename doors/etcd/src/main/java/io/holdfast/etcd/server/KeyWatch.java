@@ -4,14 +4,20 @@ import io.holdfast.etcd.keyspace.EtcdKeyspace;
 import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.HistoryRecord;
 import io.holdfast.etcd.v1.KeyEvent;
+import io.holdfast.etcd.v1.KeyValue;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the events of a range to a call, revision by revision, while its client reads. Used only by the thread of the
  * connection, except {@link #wake}.
+ *
+ * <p>The history is short, and a waiter for a lock resumes its watch at the revision at which it began to wait. A watch
+ * of one key therefore continues across revisions that are not stored, if the mod revision of the key proves that they
+ * did not change it.
  */
 final class KeyWatch {
     private static final long BYTES = 512;
@@ -24,6 +30,11 @@ final class KeyWatch {
 
     /** The first revision that was not passed on. */
     private long next;
+
+    /** Revisions whose events are not stored, and which may have changed the key. */
+    private record Gap(long first, long last) {}
+
+    private @Nullable Gap gap;
 
     private boolean waitsForClient;
     private boolean isClosed;
@@ -87,38 +98,94 @@ final class KeyWatch {
             return;
         }
         next = Math.max(next, from);
-        EtcdKeyspace.History history = watches.read(next);
-        if (next <= history.dropped()) {
-            close();
-            onCompacted.accept(history.dropped() + 1);
+        KeyWatches.Page page = watches.read(next, range);
+        EtcdKeyspace.History history = page.history();
+        if (next <= history.dropped() && !enterGap(history.dropped())) {
+            return;
+        }
+        // An unchanged key needs no search of the history.
+        if (isUnchangedSinceGap(page.key())) {
+            if (leaveGap(page.key())) {
+                continueAfter(page.revision(), page);
+            }
             return;
         }
         for (HistoryRecord revision : history.revisions()) {
-            if (range.lacksEventsOf(revision)) {
-                close();
-                onCompacted.accept(revision.getRevision() + 1);
+            if (range.lacksEventsOf(revision) && !enterGap(revision.getRevision())) {
                 return;
             }
             List<KeyEvent> events = revision.getEventsList().stream()
                     .filter(it -> range.contains(KeyRange.text(it.getKv().getKey())))
                     .toList();
-            if (!events.isEmpty()) {
-                // A call with one response holds nothing back, and is not told when its client has read.
-                if (call.method().streamsResponses() && !call.isWritable()) {
-                    waitsForClient = true;
-                    return;
-                }
-                onEvents.accept(revision.getRevision(), events);
-                if (isClosed) {
-                    return;
-                }
+            if (!events.isEmpty()
+                    && !(leaveGap(events.getFirst().getPrevKv()) && pass(revision.getRevision(), events))) {
+                return;
             }
             next = revision.getRevision() + 1;
         }
-        next = Math.max(next, history.through() + 1);
-        if (history.hasMore() || !watches.park(this, next)) {
+        if (history.hasMore() || leaveGap(page.key())) {
+            continueAfter(history.through(), page);
+        }
+    }
+
+    private void continueAfter(long revision, KeyWatches.Page page) {
+        next = Math.max(next, revision + 1);
+        if (revision < page.revision() || !watches.park(this, revision)) {
             wake(next);
         }
+    }
+
+    /** Passes events on if the client reads. Returns whether the watch can continue now. */
+    private boolean pass(long revision, List<KeyEvent> events) {
+        // A call with one response holds nothing back, and is not told when its client has read.
+        if (call.method().streamsResponses() && !call.isWritable()) {
+            waitsForClient = true;
+            return false;
+        }
+        onEvents.accept(revision, events);
+        return !isClosed;
+    }
+
+    /** Notes that the events from {@link #next} to a revision are not stored. Returns whether the watch continues. */
+    private boolean enterGap(long last) {
+        gap = new Gap(gap == null ? next : gap.first(), last);
+        next = last + 1;
+        if (!range.isOneKey()) {
+            endAsCompacted(gap); // a deleted key leaves no trace
+        }
+        return !isClosed;
+    }
+
+    private boolean isUnchangedSinceGap(KeyValue key) {
+        return gap != null && key.getModRevision() != 0 && key.getModRevision() <= gap.first();
+    }
+
+    /**
+     * Ends the watch if it can have missed an event. Returns whether it can continue now.
+     *
+     * @param key the first known state of the key after the gap; the default instance if it does not exist
+     */
+    private boolean leaveGap(KeyValue key) {
+        Gap open = gap;
+        if (open == null) {
+            return true;
+        }
+        if (!isUnchangedSinceGap(key)) {
+            endAsCompacted(open);
+            return false;
+        }
+        // The Go client resumes a watch at the revision that confirmed it, which can be that of the last put.
+        if (key.getModRevision() == open.first()
+                && !pass(open.first(), List.of(KeyEvent.newBuilder().setKv(key).build()))) {
+            return false;
+        }
+        gap = null;
+        return true;
+    }
+
+    private void endAsCompacted(Gap missed) {
+        close();
+        onCompacted.accept(missed.last() + 1);
     }
 
     void close() {

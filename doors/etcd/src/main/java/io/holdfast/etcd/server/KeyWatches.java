@@ -5,6 +5,7 @@ import io.holdfast.etcd.keyspace.EtcdKeyspace;
 import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.HistoryRecord;
 import io.holdfast.etcd.v1.KeyEvent;
+import io.holdfast.etcd.v1.KeyValue;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -51,15 +52,38 @@ final class KeyWatches {
         return open.get() > 0;
     }
 
-    EtcdKeyspace.History read(long from) {
+    /**
+     * A part of the history, and the state at the time at which it was read.
+     *
+     * @param revision the newest revision
+     * @param key the first key of the range; the default instance if it does not exist
+     */
+    record Page(EtcdKeyspace.History history, long revision, KeyValue key) {}
+
+    Page read(long from, KeyRange range) {
+        return node.readHere(hosted -> {
+            EtcdKeyspace keyspace = (EtcdKeyspace) hosted;
+            return new Page(
+                    keyspace.history(from, PAGE),
+                    keyspace.revision(),
+                    keyspace.find(range.start()).orElse(KeyValue.getDefaultInstance()));
+        });
+    }
+
+    private EtcdKeyspace.History read(long from) {
         return node.readHere(keyspace -> ((EtcdKeyspace) keyspace).history(from, PAGE));
     }
 
-    /** Parks a watch that has read all revisions before one. Returns false if there are already later ones. */
-    synchronized boolean park(KeyWatch watch, long next) {
-        if (next <= checked) {
+    /**
+     * Parks a watch that has read all revisions before its next one. Returns false if there are already later ones.
+     *
+     * @param newest the newest revision at the time of its last read
+     */
+    synchronized boolean park(KeyWatch watch, long newest) {
+        if (watch.next() <= checked) {
             return false;
         }
+        skipIfNoneIsParked(newest);
         KeyRange range = watch.range();
         (range.isOneKey() ? parkedByKey.computeIfAbsent(range.start(), it -> new LinkedHashSet<>()) : parkedRanges)
                 .add(watch);
@@ -97,14 +121,19 @@ final class KeyWatches {
     /** Receives a revision that this node has applied. */
     void onRevision(long revision) {
         synchronized (this) {
-            if (parkedByKey.isEmpty() && parkedRanges.isEmpty()) {
-                checked = Math.max(checked, revision);
-            }
+            skipIfNoneIsParked(revision);
             if (revision <= checked) {
                 return;
             }
         }
         catchUp();
+    }
+
+    /** The node announces no revisions while it has no watch, so {@link #checked} can be far behind. */
+    private void skipIfNoneIsParked(long revision) {
+        if (parkedByKey.isEmpty() && parkedRanges.isEmpty()) {
+            checked = Math.max(checked, revision);
+        }
     }
 
     /** Wakes the parked watches that have events in the revisions that were not checked yet. */

@@ -105,9 +105,9 @@ final class LockCall {
             return;
         }
         if (turn.getToken() == 0) {
-            call.endIfLeaderIsLost();
+            call.endIfNodeCannotServe();
         }
-        onTurn(reply);
+        call.runIfOpen(() -> onTurn(reply));
     }
 
     private void onRefused(EtcdError error) {
@@ -146,7 +146,8 @@ final class LockCall {
 
     private void checkTurn() {
         closeWatches();
-        call.submit(EtcdCommand.newBuilder().setCheckTurn(queued), reply -> call.runIfOpen(() -> onTurn(reply)));
+        call.submitUntilAccepted(
+                EtcdCommand.newBuilder().setCheckTurn(queued), reply -> call.runIfOpen(() -> onTurn(reply)));
     }
 
     private void closeWatches() {

@@ -41,7 +41,7 @@ final class ObserveStream implements EtcdCall.Handler {
 
     private void findLeader() {
         closeWatch();
-        call.submit(
+        call.submitUntilAccepted(
                 ElectionCalls.findLeader(name),
                 reply -> call.runIfOpen(() -> {
                     watch = new KeyWatch(

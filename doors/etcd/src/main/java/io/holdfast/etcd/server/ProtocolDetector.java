@@ -11,9 +11,13 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpServerExpectContinueHandler;
+import io.netty.handler.codec.http2.DefaultHttp2GoAwayFrame;
 import io.netty.handler.codec.http2.DefaultHttp2PingFrame;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2FrameCodec;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
+import io.netty.handler.codec.http2.Http2PingFrame;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.timeout.IdleStateEvent;
@@ -41,6 +45,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     private static final int MAX_UNFLUSHED = 256;
 
+    /** The content of the ping that follows a GOAWAY. */
+    private static final long LAST_PING = 1;
+
     private final EtcdConnection connection;
 
     ProtocolDetector(EtcdConnection connection) {
@@ -50,6 +57,11 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         closeLaterUnless(context.channel(), context::isRemoved);
+        var unused = connection.whenStopping(() -> {
+            if (!context.isRemoved()) {
+                var unusedToo = context.close();
+            }
+        });
     }
 
     private void closeLaterUnless(Channel channel, BooleanSupplier isFine) {
@@ -105,6 +117,12 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                     }
                 }),
                 new Pings());
+        // The first GOAWAY still allows the calls that are on their way. They arrive before the answer to the ping.
+        var unused = connection.whenStopping(() -> {
+            var unusedGoAway = pipeline.write(
+                    new DefaultHttp2GoAwayFrame(Http2Error.NO_ERROR).setExtraStreamIds(Integer.MAX_VALUE));
+            var unusedPing = pipeline.writeAndFlush(new DefaultHttp2PingFrame(LAST_PING));
+        });
     }
 
     @Override
@@ -123,6 +141,13 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object frame) {
+            if (frame instanceof Http2PingFrame ping && ping.ack() && ping.content() == LAST_PING) {
+                // Sends the final GOAWAY, and closes the connection after its last call.
+                context.pipeline()
+                        .get(Http2FrameCodec.class)
+                        .gracefulShutdownTimeoutMillis(TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
+                var unused = context.close();
+            }
             ReferenceCountUtil.release(frame);
         }
 

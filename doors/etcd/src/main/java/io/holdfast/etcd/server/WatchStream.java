@@ -83,8 +83,7 @@ final class WatchStream implements EtcdCall.Handler {
             WatchRequest request = next.request();
             call.count(-(EtcdCall.MESSAGE_BYTES + request.getSerializedSize()));
             switch (request.getRequestCase()) {
-                case CREATE_REQUEST ->
-                    askLeader(now -> create(request.getCreateRequest(), next.revision(), now.getCompacted()));
+                case CREATE_REQUEST -> askLeader(now -> create(request.getCreateRequest(), next.revision(), now));
                 case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId(), WatchResponse.newBuilder());
                 case PROGRESS_REQUEST -> askLeader(now -> wantProgress(now.getCurrent()));
                 case REQUEST_NOT_SET -> {} // etcd ignores it too
@@ -92,10 +91,10 @@ final class WatchStream implements EtcdCall.Handler {
         }
     }
 
-    /** This node can be behind, so the leader tells how far the history goes. The limit of requests applies, too. */
+    /** This node can be behind, so the leader tells how far the history goes. The limit of requests delays this. */
     private void askLeader(Consumer<RevisionsRecord> then) {
         isBusy = true;
-        call.submit(
+        call.submitUntilAccepted(
                 EtcdCommand.newBuilder().setRevisions(EmptyRequest.getDefaultInstance()),
                 reply -> call.runIfOpen(() -> {
                     isBusy = false;
@@ -104,7 +103,7 @@ final class WatchStream implements EtcdCall.Handler {
                 }));
     }
 
-    private void create(WatchCreateRequest request, long revision, long compacted) {
+    private void create(WatchCreateRequest request, long revision, RevisionsRecord kept) {
         KeyRange range = KeyRange.of(
                 request.getKey().isEmpty() ? KeyRange.bytes("\0") : request.getKey(), request.getRangeEnd());
         WatchResponse.Builder created = WatchResponse.newBuilder().setCreated(true);
@@ -116,8 +115,11 @@ final class WatchStream implements EtcdCall.Handler {
         long id = request.getWatchId() != 0 ? request.getWatchId() : unusedId();
         send(revision, created.setWatchId(id));
         long from = request.getStartRevision() != 0 ? request.getStartRevision() : revision + 1;
-        if (request.getStartRevision() != 0 && from < Math.max(1, compacted)) {
-            send(revision, compacted(Math.max(1, compacted)).setWatchId(id));
+        long oldest = Math.max(1, kept.getCompacted());
+        // As in etcd, no watch can start before a client's compaction. Otherwise the watch checks what it has missed.
+        boolean isCompactedByClient = oldest > kept.getDropped() + 1;
+        if (request.getStartRevision() != 0 && from < (isCompactedByClient ? oldest : 1)) {
+            send(revision, compacted(oldest).setWatchId(id));
         } else if (!call.isClosed()) {
             start(id, range, from, request);
         }

@@ -5,8 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.holdfast.door.DoorCaller;
+import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.keyspace.EtcdTable;
 import io.holdfast.etcd.server.EtcdTestClient.Protocol;
@@ -30,16 +32,22 @@ import io.holdfast.etcd.v1.TxnRequest;
 import io.holdfast.etcd.v1.WatchCancelRequest;
 import io.holdfast.etcd.v1.WatchCreateRequest;
 import io.holdfast.etcd.v1.WatchRequest;
+import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +56,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the port does beyond the answers of etcd, which {@link EtcdComparisonIT} compares. */
 class EtcdPortTest {
@@ -310,6 +319,276 @@ class EtcdPortTest {
         assertThat(revision(watch.next())).isEqualTo(last);
     }
 
+    @Test
+    void a_watch_of_an_unchanged_key_starts_before_the_history() {
+        long put = revision(client.call("kv/put", put("key", "holder")));
+        dropHistory();
+
+        Responses watch = client.open("watch", watch("key", put + 1));
+        watch.next();
+        delete("key");
+
+        assertThat(event(watch.next()).get("type").getAsString()).isEqualTo("DELETE");
+    }
+
+    @Test
+    void a_waiter_that_resumes_before_the_history_sees_a_deletion_in_the_history() {
+        long put = revision(client.call("kv/put", put("key", "holder")));
+        dropHistory();
+        for (int i = 0; i < 300; i++) { // more than one read of the history
+            putDirectly("other", "");
+        }
+        long deleted = delete("key");
+
+        Responses watch = client.open("watch", watch("key", put + 1));
+        watch.next();
+
+        JsonObject response = watch.next();
+        assertThat(event(response).get("type").getAsString()).isEqualTo("DELETE");
+        assertThat(revision(response)).isEqualTo(deleted);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_watch_from_a_put_before_the_history_gets_that_put(boolean isChangedBeforeWatch) {
+        long put = revision(client.call("kv/put", put("key", "first")));
+        dropHistory();
+        if (isChangedBeforeWatch) {
+            putDirectly("key", "second");
+        }
+
+        Responses watch = client.open("watch", watch("key", put));
+        watch.next();
+
+        JsonObject first = watch.next();
+        assertThat(revision(first)).isEqualTo(put);
+        assertThat(value(event(first))).isEqualTo("first");
+        putDirectly("key", "second");
+        assertThat(value(event(watch.next()))).isEqualTo("second");
+    }
+
+    @Test
+    void a_watch_from_before_the_history_is_refused_if_an_event_can_be_missing() {
+        List<String> keys = List.of("changed", "changed-twice", "deleted", "recreated");
+        keys.forEach(key -> putDirectly(key, ""));
+        long from = revision(client.call("kv/put", put("range/1", ""))) + 1;
+        putDirectly("changed", "");
+        putDirectly("changed-twice", "");
+        delete("deleted");
+        delete("recreated");
+        dropHistory();
+        putDirectly("changed-twice", "");
+        putDirectly("recreated", "");
+        WatchRequest.Builder range = watch("range/1", from).toBuilder();
+        range.getCreateRequestBuilder().setRangeEnd(bytes("range0"));
+
+        Stream.concat(keys.stream().map(key -> watch(key, from)), Stream.of(range.build()))
+                .forEach(request -> {
+                    Responses watch = client.open("watch", request);
+                    watch.next();
+                    assertThat(watch.next().keySet()).as("%s", request).contains("canceled", "compact_revision");
+                });
+    }
+
+    @Test
+    void no_watch_starts_before_the_compaction_of_a_client() {
+        long put = revision(client.call("kv/put", put("key", "")));
+        dropHistory();
+        long compacted = revision(client.call("kv/put", put("other", "")));
+        client.call(
+                "kv/compaction",
+                CompactionRequest.newBuilder().setRevision(compacted).build());
+
+        Responses watch = client.open("watch", watch("key", put + 1));
+        watch.next();
+
+        assertThat(watch.next().get("compact_revision").getAsLong()).isEqualTo(compacted);
+    }
+
+    @Test
+    void revisions_from_before_the_first_watch_are_not_searched_for_its_events() {
+        for (int i = 0; i < 1_000; i++) {
+            putDirectly("other", "");
+        }
+        client.open("watch", watch("key", 0)).next();
+        grant(10); // the port has had its turn
+        node.reads.set(0);
+
+        putDirectly("other", "");
+
+        assertThat(node.reads).hasValue(1);
+    }
+
+    // ---- load
+
+    @ParameterizedTest
+    @EnumSource(names = {"OVER_LIMIT", "UNAVAILABLE"})
+    void a_watch_that_is_refused_because_of_load_is_delayed_and_misses_nothing(Refusal refusal) {
+        AtomicInteger commands = new AtomicInteger();
+        AtomicBoolean isOverloaded = new AtomicBoolean(true);
+        node.refusal = it -> Optional.of(refusal).filter(any -> commands.incrementAndGet() > 1 && isOverloaded.get());
+        Responses watch = client.open("watch", watch("first", 0), watch("second", 0));
+        watch.next();
+        until(() -> commands.get() > 2 || !node.door().hasSubscribers());
+
+        putDirectly("second", "2");
+        putDirectly("first", "1");
+        assertThat(value(event(watch.next()))).isEqualTo("1");
+
+        isOverloaded.set(false);
+        assertThat(watch.next().keySet()).contains("created");
+        assertThat(value(event(watch.next()))).isEqualTo("2");
+    }
+
+    @Test
+    void an_observer_and_a_waiter_outlast_a_refusal_because_of_load() {
+        Responses lock = waitingLock();
+        Set<EtcdCommand.RequestCase> refused = ConcurrentHashMap.newKeySet();
+        node.refusal = it -> Optional.of(Refusal.UNAVAILABLE).filter(any -> refused.add(it.getRequestCase()));
+
+        Responses leaders = client.open(
+                "election/observe",
+                LeaderRequest.newBuilder().setName(bytes("job")).build());
+        assertThat(leaders.next().keySet()).contains("kv");
+        node.apply(node.store.release("job", "java"));
+
+        assertThat(lock.next().keySet()).contains("key");
+        assertThat(refused).hasSize(2);
+    }
+
+    @Test
+    void a_watch_ends_if_its_node_has_no_leader_so_that_its_client_moves() {
+        node.hasLeader = false;
+        node.refusal = it -> Optional.of(Refusal.UNAVAILABLE);
+
+        assertError(client.call("watch", watch("key", 0)), EtcdError.TIMED_OUT);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void renewals_above_the_limit_of_requests_do_not_delay_the_others(Protocol protocol) {
+        use(protocol);
+        grant(10);
+        node.refusal = it ->
+                Optional.of(Refusal.OVER_LIMIT).filter(any -> it.getKeepAlive().getID() != 10);
+
+        Responses renewals = client.open("lease/keepalive", lease(7), lease(8), lease(10));
+
+        assertThat(renewal(renewals.next())).isEqualTo("\"10\" \"60\"");
+        node.refusal = it -> Optional.empty();
+        assertThat(renewal(renewals.next())).isEqualTo("\"7\" null");
+        assertThat(renewal(renewals.next())).isEqualTo("\"8\" null");
+    }
+
+    @Test
+    void a_denied_renewal_is_reported_as_a_lost_lease_and_the_others_continue() {
+        node.callers.put("secret", shop("orders/"));
+        node.callers.put("other", new DoorCaller("other", "other", false, List.of("x"), List.of("x")));
+        client.metadata.put("token", "other");
+        grant(7);
+        client.metadata.put("token", "secret");
+        grant(10);
+
+        Responses renewals = client.open("lease/keepalive", lease(7), lease(10));
+
+        assertThat(renewal(renewals.next())).isEqualTo("\"7\" null");
+        assertThat(renewal(renewals.next())).isEqualTo("\"10\" \"60\"");
+        assertThat(node.audit).containsExactly("shop Lease/LeaseKeepAlive");
+    }
+
+    // ---- deadlines and stops
+
+    @Test
+    void a_lock_call_leaves_the_queue_at_its_deadline_without_a_cancellation() throws IOException {
+        grant(10);
+        node.apply(node.store.acquire("job", "java"));
+        try (Http2Frames frames = new Http2Frames(node.port)) {
+            frames.call("/v3lockpb.Lock/Lock", Http2Frames.framed(lock(10)), "grpc-timeout", "100m");
+
+            assertThat(frames.status()).isEqualTo("4");
+            until(() -> node.waiters() == 0);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2H,7200000", "2M,120000", "2S,2000", "99999999m,99999999", "1001u,2", "1n,1"})
+    void a_timeout_has_one_of_the_units_of_grpc(String header, long millis) {
+        assertThat(GrpcTimeout.millis(header)).isEqualTo(millis);
+    }
+
+    @Test
+    void the_gateway_has_deadlines_too_and_refuses_a_malformed_one() throws IOException {
+        grant(10);
+        node.apply(node.store.acquire("job", "java"));
+        String lock = EtcdTestClient.print(lock(10)).toString();
+
+        assertThat(http("POST /v3/lock/lock", "Grpc-Timeout: 5s\r\n", lock)).contains("malformed grpc-timeout");
+        assertThat(http("POST /v3/lock/lock", "Grpc-Timeout: 50m\r\n", lock)).startsWith("HTTP/1.1 504");
+    }
+
+    @Test
+    void a_stream_that_ends_inside_a_request_fails() throws IOException {
+        byte[] request = Http2Frames.framed(lease(10));
+        try (Http2Frames frames = new Http2Frames(node.port)) {
+            frames.call("/etcdserverpb.Lease/LeaseKeepAlive", Arrays.copyOf(request, request.length - 1));
+
+            assertThat(frames.status()).isEqualTo("13");
+        }
+    }
+
+    @Test
+    void a_node_that_stops_sends_goaway_and_still_serves_calls_that_were_under_way() throws IOException {
+        try (Http2Frames frames = new Http2Frames(node.port)) {
+            frames.await(Http2FrameTypes.SETTINGS);
+
+            var unused = node.door().drain();
+
+            frames.await(Http2FrameTypes.GO_AWAY);
+            frames.call("/etcdserverpb.KV/Put", Http2Frames.framed(put("key", "")));
+            assertThat(frames.status()).isEqualTo("0");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_node_that_stops_answers_running_commands_and_ends_calls_that_wait(Protocol protocol) {
+        use(protocol);
+        Responses lock = waitingLock();
+        Responses watch = client.open("watch", watch("other", 0));
+        watch.next();
+        AtomicInteger commands = new AtomicInteger();
+        CompletableFuture<Boolean> replies = new CompletableFuture<>();
+        node.beforeCommand = commands::incrementAndGet;
+        node.beforeReply = replies;
+        Responses put = client.open("kv/put", put("key", ""));
+        Responses renewal = client.open("lease/keepalive", lease(10));
+        until(() -> commands.get() == 2);
+
+        CompletableFuture<Void> drained = node.door().drain().toCompletableFuture();
+
+        assertError(lock.next(), EtcdCall.STOPPED);
+        assertThat(node.waiters()).isZero();
+        assertError(watch.next(), EtcdCall.STOPPED);
+        assertThat(drained).isNotDone();
+        replies.complete(true);
+        assertThat(put.next().keySet()).contains("header");
+        assertThat(renewal.next().keySet()).contains("TTL");
+        until(drained::isDone);
+    }
+
+    @Test
+    void a_restored_cluster_has_another_id_although_its_name_is_the_same() {
+        JsonElement first =
+                client.call("kv/put", put("key", "")).getAsJsonObject("header").get("cluster_id");
+
+        node.clusterId = "restored";
+
+        assertThat(client.call("kv/put", put("key", ""))
+                        .getAsJsonObject("header")
+                        .get("cluster_id"))
+                .isNotEqualTo(first);
+    }
+
     // ---- credentials and leaders
 
     @ParameterizedTest
@@ -414,6 +693,8 @@ class EtcdPortTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             GET /version              |                                    | 200 | {"etcdserver":"3.5.16","etcdcluster":"3.5.0"}
             GET /health?exclude=x     |                                    | 200 | {"health":"true"}
+            GET /livez                |                                    | 200 | ok
+            GET /readyz?verbose       |                                    | 200 | ok
             GET /v3/kv/range          |                                    | 405 | needs the method POST
             POST /v3beta/lease/grant  | {"TTL": 30, "ID": "7", "new": [{}]} | 200 | "ID":"7","TTL":"30"}
             POST /v3/kv/lease/leases  |                                    | 200 | "revision":"1"
@@ -446,6 +727,8 @@ class EtcdPortTest {
         node.hasLeader = false;
 
         assertThat(http("GET /health", "", "")).startsWith("HTTP/1.1 503").endsWith("{\"health\":\"false\"}");
+        assertThat(http("GET /readyz", "", "")).startsWith("HTTP/1.1 503");
+        assertThat(http("GET /livez", "", "")).startsWith("HTTP/1.1 200").endsWith("\r\nok\n");
     }
 
     private String http(String line, String headers, String body) throws IOException {
@@ -501,6 +784,32 @@ class EtcdPortTest {
 
     private void putDirectly(String key, String value) {
         node.apply(EtcdTable.command(EtcdCommand.newBuilder().setPut(put(key, value))));
+    }
+
+    private long delete(String key) {
+        return revision(client.call(
+                "kv/deleterange",
+                DeleteRangeRequest.newBuilder().setKey(bytes(key)).build()));
+    }
+
+    /** Pushes all earlier revisions out of the history. */
+    private void dropHistory() {
+        for (int i = 0; i < 25; i++) {
+            putDirectly("large", "x".repeat(200_000));
+        }
+    }
+
+    private static JsonObject event(JsonObject response) {
+        assertThat(response.keySet()).contains("events");
+        return response.getAsJsonArray("events").get(0).getAsJsonObject();
+    }
+
+    private static LeaseId lease(long id) {
+        return LeaseId.newBuilder().setID(id).build();
+    }
+
+    private static String renewal(JsonObject response) {
+        return response.get("ID") + " " + response.get("TTL");
     }
 
     private static WatchRequest watch(String key, long from) {

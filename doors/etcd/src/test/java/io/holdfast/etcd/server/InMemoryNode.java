@@ -11,8 +11,11 @@ import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.DoorSetting;
+import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.door.OpenDoor;
 import io.holdfast.etcd.keyspace.EtcdTable;
+import io.holdfast.etcd.keyspace.KeyRange;
+import io.holdfast.etcd.v1.EtcdCommand;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -47,7 +50,13 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     final AtomicLong countedBytes = new AtomicLong();
     final int port;
 
+    final AtomicLong reads = new AtomicLong();
+
     volatile boolean hasLeader = true;
+    volatile String clusterId = "first";
+
+    /** Why the node refuses a command of a client; empty if it does not. */
+    volatile Function<EtcdCommand, Optional<Refusal>> refusal = command -> Optional.empty();
 
     /** Whether commands are executed, but their outcome is reported as unknown. */
     volatile boolean losesReplies;
@@ -115,6 +124,7 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
 
     @Override
     public synchronized <T> T readHere(Function<HostedKeyspace, T> query) {
+        reads.incrementAndGet();
         return query.apply(store.keyspace());
     }
 
@@ -141,6 +151,11 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     @Override
     public String name() {
         return "test";
+    }
+
+    @Override
+    public String id() {
+        return clusterId;
     }
 
     @Override
@@ -235,9 +250,14 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
         @Override
         public CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock) {
             beforeCommand.run();
-            CompletionStage<Bytes> reply = InMemoryNode.this
-                    .submit(command.apply(caller().orElseThrow()))
-                    .thenCombine(beforeReply, (it, unused) -> it);
+            Bytes encoded = command.apply(caller().orElseThrow());
+            Optional<Refusal> refused =
+                    refusal.apply(EtcdCall.parse(EtcdCommand.parser(), KeyRange.bytes(encoded.latin1())));
+            if (refused.isPresent()) {
+                return CompletableFuture.completedFuture(new EtcdDoor().refuse(refused.get(), ""));
+            }
+            CompletionStage<Bytes> reply =
+                    InMemoryNode.this.submit(encoded).thenCombine(beforeReply, (it, unused) -> it);
             return losesReplies ? CompletableFuture.failedFuture(new IllegalStateException("unknown")) : reply;
         }
 
