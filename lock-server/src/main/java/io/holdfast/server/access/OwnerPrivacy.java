@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.holdfast.v1.Owner;
+import io.holdfast.v1.WatchResponse;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An id is replaced by a part of its hash, so that the same owner can be recognized in several responses. Ids that
  * the request itself contains stay: the client knows them.
  */
-final class OwnerPrivacy {
+public final class OwnerPrivacy {
     private static final FieldDescriptor OWNER_ID = Owner.getDescriptor().findFieldByNumber(Owner.ID_FIELD_NUMBER);
 
     /** The names of all other fields with ids, in any message. */
@@ -37,17 +39,32 @@ final class OwnerPrivacy {
      *
      * @param request contains the ids that stay; null if none stays
      * @return the message with pseudonyms
+     * @throws IllegalArgumentException if the message has a type in which this class cannot find ids
      */
     @SuppressWarnings("unchecked") // the message has the same type afterwards
-    static <A> A hide(A shown, @Nullable Object request) {
+    public static <A> A hide(A shown, @Nullable Object request) {
+        if (shown instanceof EncodedEvents events) {
+            return events.showsIds() ? (A) withPseudonyms(events) : shown;
+        }
         if (!(shown instanceof Message message)) {
-            return shown;
+            throw new IllegalArgumentException("cannot hide the ids in a response of the type "
+                    + shown.getClass().getTypeName());
         }
         Set<Object> known = new HashSet<>();
         if (request instanceof Message sent) {
             collect(sent, known);
         }
         return (A) replaced(message, known);
+    }
+
+    /** For a watcher that was an administrator when its watch began. */
+    private static EncodedEvents withPseudonyms(EncodedEvents events) {
+        try {
+            return new EncodedEvents(
+                    replaced(WatchResponse.parseFrom(events.bytes()), Set.of()).toByteArray(), false);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("this node has encoded the events", e);
+        }
     }
 
     private static void collect(Message message, Set<Object> known) {

@@ -13,6 +13,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;
+import io.holdfast.server.access.Caller;
+import io.holdfast.server.access.EncodedEvents;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
@@ -63,14 +65,14 @@ final class WatchEndpoint implements BindableService {
     /** Replaces the generated method, which would encode each message again for each watcher. */
     @Override
     public ServerServiceDefinition bindService() {
-        MethodDescriptor<WatchRequest, byte[]> watch = WatchServiceGrpc.getWatchMethod().toBuilder(
+        MethodDescriptor<WatchRequest, EncodedEvents> watch = WatchServiceGrpc.getWatchMethod().toBuilder(
                         WatchServiceGrpc.getWatchMethod().getRequestMarshaller(), new EncodedMessages())
                 .build();
-        ServerCallHandler<WatchRequest, byte[]> handler = (call, headers) -> {
+        ServerCallHandler<WatchRequest, EncodedEvents> handler = (call, headers) -> {
             Object connection =
                     Objects.requireNonNullElse(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), "unknown");
-            return ServerCalls.<WatchRequest, byte[]>asyncServerStreamingCall(
-                            (request, out) -> watch(connection, request, (ServerCallStreamObserver<byte[]>) out))
+            return ServerCalls.<WatchRequest, EncodedEvents>asyncServerStreamingCall(
+                            (request, out) -> watch(connection, request, (ServerCallStreamObserver<EncodedEvents>) out))
                     .startCall(call, headers);
         };
         return ServerServiceDefinition.builder(ServiceDescriptor.newBuilder(WatchServiceGrpc.SERVICE_NAME)
@@ -82,7 +84,7 @@ final class WatchEndpoint implements BindableService {
                 .build();
     }
 
-    private void watch(Object connection, WatchRequest request, ServerCallStreamObserver<byte[]> out) {
+    private void watch(Object connection, WatchRequest request, ServerCallStreamObserver<EncodedEvents> out) {
         try {
             check(request);
             requireAfterRestore(request.getFromIndex());
@@ -145,15 +147,18 @@ final class WatchEndpoint implements BindableService {
     /** The stream of one watcher. */
     private final class Stream implements WatchOutput {
         private final Object connection;
-        private final ServerCallStreamObserver<byte[]> out;
+        private final ServerCallStreamObserver<EncodedEvents> out;
+        private final boolean showsIds;
 
         // Set when the hub has accepted the watcher. The connection's thread can call ready() before that.
         private final AtomicReference<WatchHub.@Nullable Watch> watch = new AtomicReference<>();
         private final AtomicBoolean isClosed = new AtomicBoolean();
 
-        Stream(Object connection, ServerCallStreamObserver<byte[]> out) {
+        Stream(Object connection, ServerCallStreamObserver<EncodedEvents> out) {
             this.connection = connection;
             this.out = out;
+            Caller caller = Caller.CURRENT.get(); // null at a port that checks no permissions
+            this.showsIds = caller == null || caller.isAdministrator();
         }
 
         void open(WatchRequest request) {
@@ -189,13 +194,18 @@ final class WatchEndpoint implements BindableService {
         }
 
         @Override
+        public boolean showsIds() {
+            return showsIds;
+        }
+
+        @Override
         public boolean isReady() {
             return out.isReady();
         }
 
         @Override
         public void send(byte[] message) {
-            out.onNext(message);
+            out.onNext(new EncodedEvents(message, showsIds));
         }
 
         @Override
@@ -225,14 +235,14 @@ final class WatchEndpoint implements BindableService {
     }
 
     /** Sends messages that are encoded already. */
-    private static final class EncodedMessages implements Marshaller<byte[]> {
+    private static final class EncodedMessages implements Marshaller<EncodedEvents> {
         @Override
-        public InputStream stream(byte[] message) {
-            return new Message(message);
+        public InputStream stream(EncodedEvents events) {
+            return new Message(events.bytes());
         }
 
         @Override
-        public byte[] parse(InputStream in) {
+        public EncodedEvents parse(InputStream in) {
             throw new UnsupportedOperationException("a server receives no responses");
         }
 

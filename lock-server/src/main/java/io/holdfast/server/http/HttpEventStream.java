@@ -6,6 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.ServerMethodDefinition;
 import io.holdfast.core.model.Bounds.Violation;
+import io.holdfast.server.access.EncodedEvents;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.WatchEvent;
 import io.holdfast.v1.WatchRequest;
@@ -98,7 +99,7 @@ final class HttpEventStream extends ApiExchange {
                 return;
             }
         }
-        byte[] message = (byte[]) response;
+        byte[] message = ((EncodedEvents) response).bytes();
         Converted converted = latest.get();
         if (converted == null || converted.message() != message) {
             converted =

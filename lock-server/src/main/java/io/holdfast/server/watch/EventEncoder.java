@@ -2,16 +2,17 @@ package io.holdfast.server.watch;
 
 /**
  * Encodes messages for watchers. A message consists of a head and events, each of which is encoded once for all
- * watchers. The thread of the hub calls it.
+ * watchers that see the ids of owners, and once for all others. The thread of the hub calls it.
  */
 public interface EventEncoder {
     /**
      * Encodes an event.
      *
      * @param event the event
+     * @param showsIds whether it contains the ids of owners and sessions, or their pseudonyms
      * @return its part of a message
      */
-    byte[] event(PositionedEvent event);
+    byte[] event(PositionedEvent event, boolean showsIds);
 
     /**
      * Encodes the head of a message.

@@ -196,7 +196,7 @@ final class Fanout {
                 window.postpone(watcher);
                 return;
             }
-            WatchMessages.Message message = messages.next(group, watcher.cursor, room);
+            WatchMessages.Message message = messages.next(group, watcher.cursor, room, watcher.output.showsIds());
             if (message == null) {
                 end(watcher, tooSlow());
                 return;

@@ -3,7 +3,7 @@ package io.holdfast.server.watch;
 import io.holdfast.core.command.Event;
 import org.jspecify.annotations.Nullable;
 
-/** An event with its position in the log, and its encoded form for watchers. */
+/** An event with its position in the log, and its encoded forms for watchers. */
 public final class PositionedEvent {
     final long sequence;
     final long logIndex;
@@ -11,7 +11,8 @@ public final class PositionedEvent {
     private final long leaseTimeNanos;
     private final long wallTimeMillis;
     private final Event event;
-    private byte @Nullable [] bytes;
+    private byte @Nullable [] withIds;
+    private byte @Nullable [] withPseudonyms;
 
     /**
      * Creates an event.
@@ -49,12 +50,12 @@ public final class PositionedEvent {
     }
 
     /** {@return the encoded event. Encodes it at the first call; only the thread of the hub calls this} */
-    byte[] bytes(EventEncoder encoder) {
-        byte[] encoded = bytes;
-        if (encoded == null) {
-            encoded = encoder.event(this);
-            bytes = encoded;
+    byte[] bytes(EventEncoder encoder, boolean showsIds) {
+        if (showsIds) {
+            withIds = withIds == null ? encoder.event(this, true) : withIds;
+            return withIds;
         }
-        return encoded;
+        withPseudonyms = withPseudonyms == null ? encoder.event(this, false) : withPseudonyms;
+        return withPseudonyms;
     }
 }

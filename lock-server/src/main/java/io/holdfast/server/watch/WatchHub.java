@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
  * Sends events to watchers: each event once, in the order of the log.
  *
  * <p>A watcher only has a position in the buffer of the last events. A slow watcher therefore needs no memory, and is
- * disconnected when the buffer no longer contains its next event. Watchers with the same filter and position receive
- * the same bytes.
+ * disconnected when the buffer no longer contains its next event. Watchers with the same filter, position and view of
+ * ids receive the same bytes.
  *
  * <p>One thread owns the watchers, and others send it tasks. The thread that applies log entries only adds events to
  * the buffer and never waits. Thread safe.

@@ -8,8 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the messages for watchers, once for all watchers with the same filter and position. For the thread of the
- * hub.
+ * Creates the messages for watchers, once for all watchers with the same filter, position and view of ids. For the
+ * thread of the hub.
  */
 final class WatchMessages {
     private static final int READ_EVENTS = 512;
@@ -30,7 +30,7 @@ final class WatchMessages {
         this.encoder = encoder;
     }
 
-    private record Key(EventFilter filter, long cursor, int maxBytes) {}
+    private record Key(EventFilter filter, long cursor, int maxBytes, boolean showsIds) {}
 
     /**
      * A message.
@@ -62,16 +62,17 @@ final class WatchMessages {
      *
      * @param cursor sequence of the next event for the watcher
      * @param maxBytes maximum size of a message with several events
+     * @param showsIds whether the watcher may see the ids of owners and sessions
      * @return the message; null if the event is no longer in the buffer
      */
     @Nullable
-    Message next(WatcherGroups.Group group, long cursor, int maxBytes) {
-        Key key = new Key(group.filter, cursor, maxBytes);
+    Message next(WatcherGroups.Group group, long cursor, int maxBytes, boolean showsIds) {
+        Key key = new Key(group.filter, cursor, maxBytes, showsIds);
         Message known = shared.get(key);
         if (known != null) {
             return known;
         }
-        Message created = create(group, cursor, maxBytes);
+        Message created = create(group, cursor, maxBytes, showsIds);
         if (created != null && group.members.size() > 1) {
             if (shared.size() >= MAX_SHARED) {
                 shared.remove(shared.keySet().iterator().next());
@@ -81,7 +82,7 @@ final class WatchMessages {
         return created;
     }
 
-    private @Nullable Message create(WatcherGroups.Group group, long cursor, int maxBytes) {
+    private @Nullable Message create(WatcherGroups.Group group, long cursor, int maxBytes, boolean showsIds) {
         List<byte[]> parts = new ArrayList<>();
         int bytes = 0;
         for (long from = cursor; from < end; ) {
@@ -94,7 +95,7 @@ final class WatchMessages {
                 if (!isRound && !group.filter.shows(event.event())) {
                     continue;
                 }
-                byte[] part = event.bytes(encoder);
+                byte[] part = event.bytes(encoder, showsIds);
                 if (bytes > 0 && bytes + part.length > maxBytes) {
                     // Other events of the same entry may follow, so only the entries before it are complete.
                     return new Message(join(event.logIndex - 1, parts, bytes), event.sequence);

@@ -2,6 +2,9 @@ package io.holdfast.server.watch;
 
 /** Sends messages to one watcher. Only the thread of the hub calls it. Must not block. */
 public interface WatchOutput {
+    /** {@return whether the watcher may see the ids of owners and sessions; always the same answer} */
+    boolean showsIds();
+
     /** {@return whether it accepts a message now; if not, it calls {@link WatchHub.Watch#ready} when it does} */
     boolean isReady();
 

@@ -1,6 +1,7 @@
 package io.holdfast.server.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.v1.Owner;
@@ -29,5 +30,11 @@ class OwnerPrivacyTest {
                 .contains("orders/1")
                 .doesNotContain("secret");
         assertThat(OwnerPrivacy.hide(renewal, renewal)).isEqualTo(renewal);
+    }
+
+    @Test
+    void a_response_of_an_unknown_type_is_not_sent() {
+        assertThatThrownBy(() -> OwnerPrivacy.hide(new byte[] {1}, null))
+                .hasMessage("cannot hide the ids in a response of the type byte[]");
     }
 }

@@ -15,10 +15,18 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.core.command.Applied;
+import io.holdfast.core.command.Event;
+import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.FencingToken;
+import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.Position;
 import io.holdfast.server.grpc.Replies;
 import io.holdfast.server.grpc.Requests;
 import io.holdfast.server.grpc.TestDoor;
 import io.holdfast.v1.AccessProto;
+import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.CallServiceGrpc;
@@ -214,6 +222,62 @@ class PermissionsTest {
                         .getOwner()
                         .getId())
                 .isEqualTo(hidden);
+    }
+
+    @Test
+    void only_watchers_that_are_administrators_now_see_the_ids_in_events() throws Exception {
+        PermissionCases.create(door, access);
+        String formerToken = "token-of-a-former-administrator";
+        allow("former", Permission.ADMIN);
+        PermissionCases.change(
+                door,
+                access,
+                ChangeAccessRequest.newBuilder()
+                        .setAddToken(PermissionCases.token("former", formerToken))
+                        .build());
+        Replies<WatchResponse> admin = watch(new PermissionCases.Row(Permission.ADMIN, true).token());
+        Replies<WatchResponse> watcher = watch(new PermissionCases.Row(Permission.WATCH, false).token());
+        Replies<WatchResponse> former = watch(formerToken);
+        allow("former", Permission.WATCH);
+        access.recheckStreams();
+
+        Event released = new Event.HoldEnded(
+                new LockName("orders/1"),
+                new LeaseOwner.OneShot("secret-id"),
+                "",
+                new FencingToken(1),
+                EndReason.RELEASED);
+        door.hub.onApplied(new Applied(new Position(1_000, 0), List.of(), List.of(released)));
+
+        assertThat(firstOwner(admin)).isEqualTo("secret-id");
+        assertThat(firstOwner(watcher)).startsWith("hidden-").isEqualTo(firstOwner(former));
+    }
+
+    private void allow(String principal, Permission permission) {
+        PermissionCases.change(
+                door,
+                access,
+                ChangeAccessRequest.newBuilder()
+                        .setSetPermissions(ChangeAccessRequest.SetPermissions.newBuilder()
+                                .setName(principal)
+                                .addPermissions(AccessRule.newBuilder().setPermission(permission)))
+                        .build());
+    }
+
+    private Replies<WatchResponse> watch(String token) throws Exception {
+        Replies<WatchResponse> events = new Replies<>();
+        WatchServiceGrpc.newStub(door.channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(AccessControl.headers(token)))
+                .watch(WatchRequest.newBuilder().setPrefix("orders/").build(), (StreamObserver<WatchResponse>) events);
+        WatchResponse unused = events.next();
+        return events;
+    }
+
+    private static String firstOwner(Replies<WatchResponse> events) throws Exception {
+        WatchResponse response = events.next();
+        return response.getEventsCount() == 0
+                ? firstOwner(events)
+                : response.getEvents(0).getOwner().getId();
     }
 
     private LockServiceGrpc.LockServiceBlockingStub stub(String token) {

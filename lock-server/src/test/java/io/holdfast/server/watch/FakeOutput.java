@@ -17,6 +17,11 @@ final class FakeOutput implements WatchOutput {
     int room = Integer.MAX_VALUE;
 
     @Override
+    public boolean showsIds() {
+        return true;
+    }
+
+    @Override
     public boolean isReady() {
         return room > 0;
     }

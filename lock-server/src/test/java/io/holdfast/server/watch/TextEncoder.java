@@ -8,7 +8,7 @@ final class TextEncoder implements EventEncoder {
     int eventsWritten;
 
     @Override
-    public byte[] event(PositionedEvent event) {
+    public byte[] event(PositionedEvent event, boolean showsIds) {
         eventsWritten++;
         return (" " + event.position().logIndex() + "." + event.position().number() + ":"
                         + event.event().lock().map(Object::toString).orElse("session")

@@ -8,6 +8,7 @@ import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.SessionId;
+import io.holdfast.server.access.OwnerPrivacy;
 import io.holdfast.server.watch.EventEncoder;
 import io.holdfast.server.watch.PositionedEvent;
 import io.holdfast.v1.Ended;
@@ -16,8 +17,8 @@ import io.holdfast.v1.WatchEvent.Kind;
 import io.holdfast.v1.WatchResponse;
 
 /**
- * Converts events to messages of the public API. Concatenated protobuf messages are one message, so each event is
- * encoded only once for all watchers.
+ * Converts events to messages of the public API. Concatenated protobuf messages are one message, so each event is not
+ * encoded again for each watcher.
  */
 public final class WatchEncoder implements EventEncoder {
     @Override
@@ -26,13 +27,14 @@ public final class WatchEncoder implements EventEncoder {
     }
 
     @Override
-    public byte[] event(PositionedEvent positioned) {
+    public byte[] event(PositionedEvent positioned, boolean showsIds) {
         WatchEvent.Builder event = event(positioned.event())
                 .setLogIndex(positioned.position().logIndex())
                 .setNumber(positioned.position().number())
                 .setLeaseTime(positioned.leaseTimeNanos())
                 .setWallTimeMs(positioned.wallTimeMillis());
-        return WatchResponse.newBuilder().addEvents(event).build().toByteArray();
+        WatchResponse message = WatchResponse.newBuilder().addEvents(event).build();
+        return (showsIds ? message : OwnerPrivacy.hide(message, null)).toByteArray();
     }
 
     /** Converts an event of the history, which does not contain its number within the log entry. */
