@@ -290,3 +290,10 @@ zookeeper:
   # to the disks of all members, so large ones delay the locks of all clients.
   # Default: 64KiB. Allowed: 1KiB to 1MiB.
   max-request-bytes: 64KiB
+  # A ZooKeeper client that asks for a shorter session timeout gets this one, or the maximum if that is less.
+  # Default: 4s. Allowed: 2s to 1h.
+  min-session-timeout: 4s
+  # A ZooKeeper client that asks for a longer session timeout gets this one. The locks of a client that has crashed stay
+  # held for its timeout.
+  # Default: 40s. Allowed: 2s to 1h.
+  max-session-timeout: 40s

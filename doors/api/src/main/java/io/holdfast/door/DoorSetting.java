@@ -1,6 +1,7 @@
 package io.holdfast.door;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -15,6 +16,10 @@ public sealed interface DoorSetting<T> {
     /** A number of bytes. Its default and its limits are texts such as {@code 64KiB}. */
     record Size(String name, String defaultText, String min, String max, String explanation)
             implements DoorSetting<Long> {}
+
+    /** A duration. Its default and its limits are texts such as {@code 40s}. */
+    record Time(String name, String defaultText, String min, String max, String explanation)
+            implements DoorSetting<Duration> {}
 
     /** A text that matches a regular expression. The limit says the same in words. */
     record Word(String name, String defaultText, String pattern, String limit, String explanation)

@@ -298,6 +298,7 @@ public final class ConfigKeys {
         DoorSetting<?> any = setting;
         ConfigKey<?> key = switch (any) {
             case DoorSetting.Size it -> size(name, it.defaultText(), it.min(), it.max(), it.explanation());
+            case DoorSetting.Time it -> duration(name, it.defaultText(), it.min(), it.max(), it.explanation());
             case DoorSetting.Word it ->
                 key(
                         name,

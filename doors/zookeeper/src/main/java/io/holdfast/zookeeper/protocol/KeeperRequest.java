@@ -15,8 +15,24 @@ public sealed interface KeeperRequest {
         String path();
     }
 
-    /** Creates a node. {@code isOpenAcl} tells whether its ACL gives all rights to everybody. */
-    record Create(int opCode, String path, @Nullable String data, boolean isOpenAcl, int flags) implements Write {}
+    /** An entry of an ACL. */
+    record Grant(int rights, String scheme, String id) {
+        public static final int ALL_RIGHTS = 31;
+
+        /** {@return whether an ACL gives all rights to everybody} */
+        public static boolean isOpen(List<Grant> acl) {
+            return !acl.isEmpty() && acl.stream().allMatch(new Grant(ALL_RIGHTS, "world", "anyone")::equals);
+        }
+
+        /** {@return whether it gives all rights to a caller, by its name or as the sender of the request} */
+        public boolean isOnlyFor(String caller) {
+            return rights == ALL_RIGHTS
+                    && (scheme.equals("auth") || (scheme.equals("digest") && id.startsWith(caller + ":")));
+        }
+    }
+
+    /** Creates a node. */
+    record Create(int opCode, String path, @Nullable String data, List<Grant> acl, int flags) implements Write {}
 
     /** Deletes a node. As in the next two requests, version −1 matches any. */
     record Delete(String path, int version) implements Write {}
@@ -102,7 +118,7 @@ public sealed interface KeeperRequest {
                 new FindWatch(in.readString(), in.readInt(), opCode == OpCode.REMOVE_WATCHES);
             case OpCode.SET_ACL -> {
                 var unusedPath = in.readString();
-                yield new Invalid(readIsOpenAcl(in) ? KeeperError.UNIMPLEMENTED : KeeperError.INVALID_ACL);
+                yield new Invalid(Grant.isOpen(readAcl(in)) ? KeeperError.UNIMPLEMENTED : KeeperError.INVALID_ACL);
             }
             default -> new Invalid(KeeperError.UNIMPLEMENTED);
         };
@@ -115,7 +131,7 @@ public sealed interface KeeperRequest {
     private static Write readWrite(int opCode, JuteReader in) {
         return switch (opCode) {
             case OpCode.CREATE, OpCode.CREATE2, OpCode.CREATE_CONTAINER, OpCode.CREATE_TTL -> {
-                Create create = new Create(opCode, in.readString(), in.readData(), readIsOpenAcl(in), in.readInt());
+                Create create = new Create(opCode, in.readString(), in.readData(), readAcl(in), in.readInt());
                 if (opCode == OpCode.CREATE_TTL) {
                     var unusedTtl = in.readLong();
                 }
@@ -141,13 +157,7 @@ public sealed interface KeeperRequest {
         }
     }
 
-    private static boolean readIsOpenAcl(JuteReader in) {
-        List<Boolean> entries = in.readList(entry -> {
-            int rights = entry.readInt();
-            String scheme = entry.readString();
-            String id = entry.readString();
-            return rights == 31 && scheme.equals("world") && id.equals("anyone");
-        });
-        return !entries.isEmpty() && !entries.contains(false);
+    private static List<Grant> readAcl(JuteReader in) {
+        return in.readList(entry -> new Grant(entry.readInt(), entry.readString(), entry.readString()));
     }
 }

@@ -16,20 +16,15 @@ import java.security.SecureRandom;
  * @param hasReadOnlyFlag whether the frame ends with the byte that old clients neither send nor expect
  */
 record ConnectRequest(long seenZxid, int timeoutMillis, long session, String password, boolean hasReadOnlyFlag) {
-    /** ZooKeeper's default limits for the timeout. */
-    static final int MIN_TIMEOUT_MILLIS = 4_000;
-
-    static final int MAX_TIMEOUT_MILLIS = 40_000;
-
     private static final int PASSWORD_BYTES = 16;
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /** Throws {@link IllegalArgumentException} if the frame is too short. */
-    static ConnectRequest read(String frame) {
+    static ConnectRequest read(String frame, KeeperSettings settings) {
         JuteReader in = new JuteReader(frame);
         var unusedVersion = in.readInt();
         long seenZxid = in.readLong();
-        int timeoutMillis = Math.clamp(in.readInt(), MIN_TIMEOUT_MILLIS, MAX_TIMEOUT_MILLIS);
+        int timeoutMillis = settings.timeoutMillisFor(in.readInt());
         long session = in.readLong();
         String password = in.readString();
         if (session != 0) {

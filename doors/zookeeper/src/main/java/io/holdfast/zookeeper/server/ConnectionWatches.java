@@ -33,13 +33,16 @@ final class ConnectionWatches {
     /** The kinds of watches by ZooKeeper's {@code WatcherType}, which counts from 1. */
     private static final List<Integer> KINDS_BY_TYPE = List.of(CHILDREN, DATA, ANY, PERSISTENT, RECURSIVE);
 
+    final long session;
+
     private final WatchTable table;
     private final FrameOutput output;
     private final ConnectionLimits limits;
     private final Map<String, Integer> kindsByPath = new HashMap<>();
     private boolean isClosed;
 
-    ConnectionWatches(WatchTable table, FrameOutput output, ConnectionLimits limits) {
+    ConnectionWatches(long session, WatchTable table, FrameOutput output, ConnectionLimits limits) {
+        this.session = session;
         this.table = table;
         this.output = output;
         this.limits = limits;
@@ -113,7 +116,7 @@ final class ConnectionWatches {
         request.recursive().stream().filter(access::canList).forEach(path -> add(path, RECURSIVE));
     }
 
-    private static void lookUp(
+    private void lookUp(
             List<String> paths,
             Predicate<String> isAllowed,
             DoorContext node,
@@ -121,8 +124,9 @@ final class ConnectionWatches {
         List<String> allowed = paths.stream().filter(isAllowed).toList();
         for (int from = 0; from < allowed.size(); from += PATHS_PER_READ) {
             List<String> part = allowed.subList(from, Math.min(allowed.size(), from + PATHS_PER_READ));
-            List<Optional<TreeKeyspace.ChangeZxids>> found = node.readHere(keyspace ->
-                    part.stream().map(((TreeKeyspace) keyspace)::changeZxids).toList());
+            List<Optional<TreeKeyspace.ChangeZxids>> found = node.readHere(keyspace -> part.stream()
+                    .map(path -> ((TreeKeyspace) keyspace).changeZxids(session, path))
+                    .toList());
             for (int i = 0; i < part.size(); i++) {
                 receiver.accept(part.get(i), found.get(i));
             }

@@ -8,8 +8,10 @@ import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import java.util.ArrayList;
-import java.util.List;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelOption;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
 
@@ -17,7 +19,8 @@ import java.util.function.LongSupplier;
  * Sends the frames of one connection in the order in which they are added. Thread safe.
  *
  * <p>Each frame is a promise: a client relies on its locks for two thirds of the session timeout after it has received
- * one. Frames therefore wait while the last renewal is older than a third of the timeout (invariant I3).
+ * one. Frames therefore wait while the last renewal is older than a third of the timeout (invariant I3). They also wait
+ * here while the client does not keep up, because Netty cannot hold them back.
  */
 final class FrameOutput {
     private static final int NOTIFICATION_XID = -1;
@@ -26,12 +29,19 @@ final class FrameOutput {
     /** What a waiting frame needs besides its bytes. */
     private static final int FRAME_BYTES = 64;
 
+    /** About this much is given to Netty at once, so that the progress of a slow client shows. */
+    private static final int CHUNK_BYTES = 32 << 10;
+
     private final Channel channel;
     private final ConnectionLimits limits;
     private final LongSupplier nanoTime;
 
     // This object's lock guards the fields below.
-    private List<String> frames = new ArrayList<>();
+    private final Deque<String> frames = new ArrayDeque<>();
+
+    /** The bytes of the first frame that Netty has already. */
+    private int sentOfFirst;
+
     private boolean isFlushScheduled;
     private boolean isEnded;
     private long renewedNanos;
@@ -67,6 +77,11 @@ final class FrameOutput {
     /** {@return whether frames wait for a renewal} */
     synchronized boolean isHeldBack() {
         return nanosSinceRenewal() > timeoutNanos / 3;
+    }
+
+    /** {@return whether a renewal should start now, so that no frame has to wait for it} */
+    synchronized boolean needsRenewalSoon() {
+        return !isEnded && nanosSinceRenewal() > timeoutNanos / 8;
     }
 
     void sendReply(int xid, long zxid, int error, String body) {
@@ -109,6 +124,16 @@ final class FrameOutput {
         var unused = channel.close();
     }
 
+    /** Like {@link #abort}, and the kernel drops its unsent bytes too, which would let the client trust its locks. */
+    void reset() {
+        try {
+            channel.config().setOption(ChannelOption.SO_LINGER, 0);
+        } catch (ChannelException e) {
+            // The socket is closed already.
+        }
+        abort();
+    }
+
     synchronized boolean isEnded() {
         return isEnded;
     }
@@ -122,7 +147,8 @@ final class FrameOutput {
         }
     }
 
-    private synchronized void flushLater() {
+    /** Sends the frames that can be sent. */
+    synchronized void flushLater() {
         if (!isFlushScheduled) {
             isFlushScheduled = true;
             later(this::flush);
@@ -130,25 +156,52 @@ final class FrameOutput {
     }
 
     private void flush() {
-        List<String> taken = List.of();
-        boolean isLast;
         synchronized (this) {
             isFlushScheduled = false;
-            isLast = isEnded;
-            if (!isHeldBack()) {
-                taken = frames;
-                frames = new ArrayList<>();
-            }
         }
-        int length = taken.stream().mapToInt(String::length).sum();
-        long counted = length + (long) FRAME_BYTES * taken.size();
-        ByteBuf bytes = channel.alloc().buffer(length + Integer.BYTES * taken.size());
-        taken.forEach(frame -> bytes.writeInt(frame.length()).writeBytes(frame.getBytes(ISO_8859_1)));
+        boolean hasMore = true;
+        while (hasMore && channel.isWritable()) {
+            hasMore = writeChunk();
+        }
+    }
+
+    /** {@return whether more can be sent} */
+    private boolean writeChunk() {
+        ByteBuf bytes = channel.alloc().buffer();
+        long counted;
+        boolean hasMore;
+        boolean isLast;
+        synchronized (this) {
+            boolean isHeldBack = isHeldBack();
+            counted = isHeldBack ? 0 : takeChunk(bytes);
+            hasMore = !isHeldBack && !frames.isEmpty();
+            isLast = isEnded && !hasMore;
+        }
         var unused = channel.writeAndFlush(bytes).addListener(written -> {
             limits.add(-counted);
             if (isLast || !written.isSuccess()) {
                 var unusedToo = channel.close();
             }
         });
+        return hasMore;
+    }
+
+    /** {@return the memory that was counted for the frames that end in this chunk} */
+    private synchronized long takeChunk(ByteBuf bytes) {
+        long counted = 0;
+        while (!frames.isEmpty() && bytes.readableBytes() < CHUNK_BYTES) {
+            String frame = frames.getFirst();
+            if (sentOfFirst == 0) {
+                bytes.writeInt(frame.length());
+            }
+            int end = Math.min(frame.length(), sentOfFirst + CHUNK_BYTES);
+            bytes.writeBytes(frame.substring(sentOfFirst, end).getBytes(ISO_8859_1));
+            sentOfFirst = end;
+            if (end == frame.length()) {
+                counted += FRAME_BYTES + frames.removeFirst().length();
+                sentOfFirst = 0;
+            }
+        }
+        return counted;
     }
 }

@@ -3,6 +3,7 @@ package io.holdfast.zookeeper.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.holdfast.door.DoorClient;
+import io.holdfast.zookeeper.tree.SessionChange;
 import io.holdfast.zookeeper.tree.SessionStep;
 import io.holdfast.zookeeper.tree.TreeCommand;
 import io.netty.buffer.ByteBuf;
@@ -32,6 +33,9 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
     /** ZooKeeper's limit. Clients restore their watches in frames of more than 128 KiB. */
     private static final int MAX_FRAME_BYTES = (1 << 20) - 1;
 
+    /** While its output is full, a connection collects this much input, so that it notices the pings of its client. */
+    private static final int READ_AHEAD_BYTES = 64 << 10;
+
     private final KeeperConnections door;
     private final Channel channel;
     private final DoorClient client;
@@ -39,6 +43,13 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
     private final FrameOutput output;
 
     private boolean hasFirstFrame;
+
+    /** The number that the handshake has given to this connection. */
+    private long number;
+
+    /** The last change of the session, which can arrive before the result of the handshake. */
+    private @Nullable SessionChange lastChange;
+
     private @Nullable SessionRequests requests;
     private @Nullable Future<?> silenceCheck;
 
@@ -57,13 +68,16 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
 
     private void closeIfSilentFor(long timeoutNanos) {
         cancelSilenceCheck();
-        long leftNanos = timeoutNanos - output.nanosSinceRenewal();
+        long silentNanos = output.nanosSinceRenewal();
+        // A client that still receives old replies does not notice the silence, and needs time to reconnect.
+        long earlyNanos = timeoutNanos / 3 * 2;
+        long leftNanos = (silentNanos < earlyNanos || !channel.isWritable() ? earlyNanos : timeoutNanos) - silentNanos;
         if (leftNanos > 0) {
             silenceCheck =
                     channel.eventLoop().schedule(() -> closeIfSilentFor(timeoutNanos), leftNanos, TimeUnit.NANOSECONDS);
         } else {
             client.limits().tooSlow();
-            output.abort();
+            output.reset();
         }
     }
 
@@ -77,11 +91,35 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object bytes) {
         input.add((ByteBuf) bytes);
         readFrames();
+        if (!channel.isWritable()) {
+            keepSession();
+        }
     }
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext context) {
+        if (channel.isWritable()) {
+            output.flushLater();
+            output.later(this::keepSession);
+        }
         output.later(this::readFrames);
+    }
+
+    /** A full output stops the requests and the pings behind them. The client is alive while it sends or receives. */
+    private void keepSession() {
+        if (requests != null && output.needsRenewalSoon()) {
+            requests.keepSession();
+        }
+    }
+
+    /** Closes this connection if the session has left it. Any thread can call this. */
+    void sessionChanged(SessionChange change) {
+        output.later(() -> {
+            lastChange = change;
+            if (requests != null && change.displaces(number)) {
+                output.reset();
+            }
+        });
     }
 
     private boolean canRead() {
@@ -98,7 +136,8 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         }
         input.compact();
         // A connection that does not read would not notice that its client has left.
-        channel.config().setAutoRead(canRead() || input.size() < MAX_HANDSHAKE_BYTES);
+        int readAhead = requests == null || channel.isWritable() ? MAX_HANDSHAKE_BYTES : READ_AHEAD_BYTES;
+        channel.config().setAutoRead(canRead() || input.size() < readAhead);
     }
 
     private boolean readFrame() {
@@ -114,7 +153,10 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
             return true;
         }
         Optional<String> frame = input.next(MAX_HANDSHAKE_BYTES);
-        frame.map(ConnectRequest::read).ifPresent(this::startHandshake);
+        frame.map(it -> ConnectRequest.read(it, door.settings)).ifPresent(request -> {
+            door.subscribe(request.session(), this, channel);
+            startHandshake(request);
+        });
         return frame.isPresent();
     }
 
@@ -147,6 +189,11 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
             output.end();
             return;
         }
+        number = result.connection();
+        if (lastChange != null && lastChange.displaces(number)) {
+            output.abort();
+            return;
+        }
         long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(result.timeoutMillis());
         long nowNanos = door.nanoTime.getAsLong();
         if (!request.isNewSession() && nowNanos - startNanos > timeoutNanos / 4) {
@@ -157,7 +204,7 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         output.renewed(request.isNewSession() ? nowNanos : startNanos);
         output.setTimeout(timeoutNanos);
         output.send(request.reply(result));
-        requests = new SessionRequests(door, client, output, request, result.connection(), this::readFrames);
+        requests = new SessionRequests(door, client, output, request, number, this::readFrames);
         closeIfSilentFor(timeoutNanos);
         readFrames();
     }

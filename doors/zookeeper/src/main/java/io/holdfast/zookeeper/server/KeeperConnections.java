@@ -5,13 +5,17 @@ import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.OpenDoor;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
+import io.holdfast.zookeeper.tree.SessionChange;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Serves the ZooKeeper clients of one node, and has what their connections share. Thread safe.
@@ -20,8 +24,13 @@ import java.util.function.LongSupplier;
  * exactly at the read that sets it, and its notification is sent before any reply that shows the change.
  */
 final class KeeperConnections implements OpenDoor {
-    /** A connection stops reading above the second number of bytes that wait to be sent, until the first is reached. */
-    private static final WriteBufferWaterMark OUTPUT = new WriteBufferWaterMark(256 << 10, 1 << 20);
+    /**
+     * Bytes that have left {@link FrameOutput} cannot be held back any more, so Netty and the kernel get few of them. A
+     * connection also stops reading while it is not writable.
+     */
+    private static final WriteBufferWaterMark OUTPUT = new WriteBufferWaterMark(32 << 10, 64 << 10);
+
+    private static final int SOCKET_BUFFER_BYTES = 128 << 10;
 
     /**
      * Guards the watches, and is held while a reply or a change is handled. A connection also holds it from submitting
@@ -32,15 +41,18 @@ final class KeeperConnections implements OpenDoor {
     final WatchTable watches = new WatchTable();
     final DoorContext node;
     final SessionBatches batches;
-    final int maxRequestBytes;
+    final KeeperSettings settings;
     final LongSupplier nanoTime;
 
     private final Set<FrameOutput> open = ConcurrentHashMap.newKeySet();
 
-    KeeperConnections(DoorContext node, int maxRequestBytes, LongSupplier nanoTime) {
+    /** The connections that have asked for a session, by its id. The lists never change. */
+    private final Map<Long, List<KeeperConnection>> bySession = new ConcurrentHashMap<>();
+
+    KeeperConnections(DoorContext node, KeeperSettings settings, LongSupplier nanoTime) {
         this.node = node;
         this.batches = new SessionBatches(node, nanoTime);
-        this.maxRequestBytes = maxRequestBytes;
+        this.settings = settings;
         this.nanoTime = nanoTime;
     }
 
@@ -51,7 +63,24 @@ final class KeeperConnections implements OpenDoor {
         open.add(output);
         var unused = channel.closeFuture().addListener(closed -> open.remove(output));
         channel.config().setWriteBufferWaterMark(OUTPUT);
+        channel.config().setOption(ChannelOption.SO_SNDBUF, SOCKET_BUFFER_BYTES);
         channel.pipeline().addLast(new KeeperConnection(this, channel, client, output));
+    }
+
+    /** Tells a connection about the changes of a session, until its channel is closed. */
+    void subscribe(long session, KeeperConnection connection, Channel channel) {
+        bySession.merge(
+                session,
+                List.of(connection),
+                (old, added) -> Stream.concat(old.stream(), added.stream()).toList());
+        var unused = channel.closeFuture()
+                .addListener(closed -> bySession.computeIfPresent(
+                        session,
+                        (id, all) -> all.size() == 1
+                                ? null
+                                : all.stream()
+                                        .filter(it -> !it.equals(connection))
+                                        .toList()));
     }
 
     @Override
@@ -61,9 +90,12 @@ final class KeeperConnections implements OpenDoor {
 
     @Override
     public void onMessage(Bytes message) {
+        for (SessionChange change : SessionChange.decode(message)) {
+            bySession.getOrDefault(change.session(), List.of()).forEach(it -> it.sessionChanged(change));
+        }
         List<ZnodeEvent> events = TreeKeyspace.decodeMessage(message);
         synchronized (logOrder) {
-            events.forEach(watches::fire);
+            events.forEach(event -> watches.fire(event, node));
         }
     }
 

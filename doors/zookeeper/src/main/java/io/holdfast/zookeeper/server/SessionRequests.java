@@ -92,7 +92,7 @@ final class SessionRequests {
         this.door = door;
         this.client = client;
         this.output = output;
-        this.watches = new ConnectionWatches(door.watches, output, client.limits());
+        this.watches = new ConnectionWatches(handshake.session(), door.watches, output, client.limits());
         this.session = handshake.session();
         this.connection = connection;
         this.readMore = readMore;
@@ -119,10 +119,18 @@ final class SessionRequests {
         JuteReader in = new JuteReader(frame);
         int xid = in.readInt();
         KeeperRequest request = KeeperRequest.read(in);
-        if (request instanceof KeeperRequest.Auth auth && !logIn(auth)) {
-            output.sendReply(xid, 0, KeeperError.AUTH_FAILED, "");
-            output.end();
-            return;
+        if (request instanceof KeeperRequest.Auth auth) {
+            if (auth.scheme().equals("ip")) {
+                output.sendReply(xid, 0, KeeperError.OK, ""); // as in ZooKeeper, it changes nothing
+                return;
+            }
+            // The Java client stops for good at AuthFailed, and Curator then never reports that its locks are lost. A
+            // client that can hold locks therefore continues with the permissions that it has, or is disconnected.
+            if (!logIn(auth) && !canHoldLocks) {
+                output.sendReply(xid, 0, KeeperError.AUTH_FAILED, "");
+                output.end();
+                return;
+            }
         }
         Sender from = currentSender();
         if (from == null) {
@@ -132,7 +140,7 @@ final class SessionRequests {
             renew();
         } else if (!(request instanceof KeeperRequest.OnTree)) {
             submit(xid, request, PING, from, frame.length());
-        } else if (frame.length() > door.maxRequestBytes
+        } else if (frame.length() > door.settings.maxRequestBytes()
                 || frame.length() + from.access.size() + COMMAND_BYTES > door.node.maxCommandBytes()) {
             client.limits().tooLarge();
             submit(xid, new KeeperRequest.Invalid(KeeperError.BAD_ARGUMENTS), PING, from, 0);
@@ -198,6 +206,13 @@ final class SessionRequests {
             output.end();
         } else {
             output.sendReply(xid, 0, KeeperError.NO_AUTH, "");
+        }
+    }
+
+    /** Renews the session without a ping, if the client still has its permissions. */
+    void keepSession() {
+        if (currentSender() != null) {
+            renew();
         }
     }
 
@@ -278,7 +293,6 @@ final class SessionRequests {
                 firstFailed = Math.min(firstFailed, pending.number);
                 if (reply.status() == TreeReply.Status.OTHER_CALLER && isNext) {
                     audit(pending, Map.of("message", "the session belongs to another principal"));
-                    output.sendReply(pending.xid, 0, KeeperError.AUTH_FAILED, "");
                 }
             }
             if (answered.get() == firstFailed) {
@@ -291,7 +305,7 @@ final class SessionRequests {
             output.later(readMore);
         }
         if (output.isHeldBack() && !output.isEnded()) {
-            output.later(this::renew); // the command took long, and the client need not ping while it waits
+            output.later(this::keepSession); // the command took long, and the client need not ping while it waits
         }
     }
 

@@ -12,11 +12,6 @@ import java.util.List;
 
 /** The front door for ZooKeeper clients. */
 public final class ZooKeeperDoor implements FrontDoor {
-    private static final DoorSetting<Long> MAX_REQUEST_BYTES =
-            new DoorSetting.Size("max-request-bytes", "64KiB", "1KiB", "1MiB", """
-            Maximum size of a request or multi of a ZooKeeper client, and at most proposer.max-entry-bytes. Each one is
-            written to the disks of all members, so large ones delay the locks of all clients.""");
-
     /** Creates the door, which has no state of its own. */
     public ZooKeeperDoor() {}
 
@@ -37,7 +32,7 @@ public final class ZooKeeperDoor implements FrontDoor {
 
     @Override
     public List<DoorSetting<?>> settings() {
-        return List.of(MAX_REQUEST_BYTES);
+        return KeeperSettings.ALL;
     }
 
     /** Each refusal closes the connection. This is the one failure after which all clients try again. */
@@ -48,6 +43,6 @@ public final class ZooKeeperDoor implements FrontDoor {
 
     @Override
     public OpenDoor open(DoorContext node) {
-        return new KeeperConnections(node, node.get(MAX_REQUEST_BYTES).intValue(), System::nanoTime);
+        return new KeeperConnections(node, KeeperSettings.of(node), System::nanoTime);
     }
 }

@@ -5,10 +5,13 @@ import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.LockName;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Keeps the lock table and the nodes in agreement during one {@link TreeUpdate}.
@@ -23,13 +26,14 @@ final class LockClaims {
     private static final String LABEL = "ZooKeeper client";
 
     /** The data by which Curator asks the holder of a revocable lock to release it. */
-    private static final String REVOKE = "__REVOKE__";
+    static final String REVOKE = "__REVOKE__";
 
     private final ZnodeTree tree;
     private final TreeUpdate update;
     private final KeyspaceQueues queues;
     private final List<Wanted> wanted = new ArrayList<>();
     private final List<Znode> deleted = new ArrayList<>();
+    private final List<Znode.Claim> changed = new ArrayList<>();
 
     private record Wanted(Znode.Claim claim, HoldMode mode, String principal) {}
 
@@ -42,6 +46,13 @@ final class LockClaims {
     /** Notes that a new node requests a lock. */
     void request(Znode.Claim claim, HoldMode mode, String principal) {
         wanted.add(new Wanted(claim, mode, principal));
+    }
+
+    /** Notes that a client has changed the data of a node. */
+    void dataChanged(Znode node) {
+        if (node.claim() != null) {
+            changed.add(node.claim());
+        }
     }
 
     /** {@return the number of requests that the lock table does not know yet} */
@@ -59,6 +70,7 @@ final class LockClaims {
         Wanted it = wanted.getFirst();
         queues.request(it.claim.lock(), it.claim.owner(), it.mode, LABEL, it.principal, new FencingToken(node.czxid()))
                 .ifPresent(token -> granted(it.claim.owner(), token.value()));
+        shareValues();
     }
 
     /** Deletes a node that is no gate, and the gate of its request. */
@@ -99,24 +111,54 @@ final class LockClaims {
                         .ifPresent(token -> granted(owner, token.value()));
             }
         }
+        shareValues();
+    }
+
+    /** Publishes the changed data of holders, and lets the gates that are now the first show their leaders. */
+    private void shareValues() {
+        if (update.hasClosedGates()) {
+            Set<LockName> locks = new TreeSet<>();
+            deleted.forEach(node -> changed.add(Objects.requireNonNull(node.claim())));
+            for (Znode.Claim claim : changed) {
+                queues.publish(claim.lock(), claim.owner());
+                locks.add(claim.lock());
+            }
+            wanted.forEach(it -> locks.add(it.claim.lock()));
+            locks.forEach(this::showLeader);
+        }
         update.keep();
+    }
+
+    private void showLeader(LockName lock) {
+        new GateData(tree, update, queues).showLeader(lock, null);
     }
 
     /** Shows a change of the lock table in the tree. */
     void follow(LockChange change) {
         switch (change) {
-            case LockChange.Granted it -> granted(it.owner(), it.token().value());
-            case LockChange.Revoking it -> tree.claimedBy(it.owner()).forEach(node -> update.setData(node, REVOKE));
+            case LockChange.Granted it -> {
+                granted(it.owner(), it.token().value());
+                // The grant can have read the data in the middle of a multi that has then failed.
+                queues.publish(it.name(), it.owner());
+                showLeader(it.name());
+            }
+            case LockChange.Revoking it ->
+                tree.claimedBy(it.owner()).forEach(node -> update.setDataForStore(node, REVOKE));
             case LockChange.Revoked it -> tree.claimedBy(it.owner()).forEach(update::remove);
             case LockChange.Freed it -> {
                 Znode node = tree.get(LockNodeNames.pathOf(it.name()));
-                if (node != null && node.kind() == Znode.Kind.GATE && node.claim() == null) {
+                if (node != null && node.isPlainGate()) {
                     update.remove(node);
                 }
             }
             case LockChange.UsedByOther it -> {} // it is behind all nodes
-            case LockChange.LeaderChanged it -> {}
+            case LockChange.LeaderChanged it -> showLeader(it.name());
         }
+    }
+
+    private static boolean isAtPathOfLock(Znode node) {
+        return node.claim() != null
+                && node.path().equals(LockNodeNames.pathOf(node.claim().lock()));
     }
 
     private void granted(LeaseOwner.OneShot owner, long token) {
@@ -125,6 +167,9 @@ final class LockClaims {
                 update.remove(node);
             } else {
                 update.put(node.withToken(token));
+                if (update.hasClosedGates() && !isAtPathOfLock(node)) {
+                    update.raiseSiblings(node, token);
+                }
             }
         }
     }

@@ -4,7 +4,9 @@ import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /** What the names of nodes mean in the lock recipes of Curator, kazoo and others. */
@@ -21,6 +23,37 @@ final class LockNodeNames {
 
     private static final Pattern HEX_DIGIT = Pattern.compile("\\p{XDigit}");
 
+    /** An id with the mark by which Curator and go-zookeeper announce it, or the placeholder of ZooKeeper's manual. */
+    private static final Pattern MARKED_ID = Pattern.compile("(?:_c_)?(?:" + ID.pattern() + ")|^guid");
+
+    private static final Pattern SEPARATOR = Pattern.compile("[-_.:#]");
+
+    /** The mark of a reader in the shared lock of ZooKeeper's manual. It waits only for nodes with the next mark. */
+    private static final String PLAIN_READER = "read";
+
+    private static final String PLAIN_WRITER = "write";
+
+    /** The words that recipes put into the names of all their nodes. Any other word can be the id of one client. */
+    private static final Set<String> WORDS = Set.of(
+            "",
+            "lock",
+            "rlock",
+            "zlock",
+            "locknode",
+            "latch",
+            "lease",
+            "read",
+            "writ",
+            "write",
+            "leader",
+            "election",
+            "candidate",
+            "member",
+            "node",
+            "seq",
+            "n",
+            "x");
+
     private LockNodeNames() {}
 
     /** {@return the path of a sequential node} */
@@ -29,6 +62,11 @@ final class LockNodeNames {
         KeeperFailure.unless(number <= Integer.MAX_VALUE, KeeperError.SYSTEM_ERROR);
         String digits = Long.toString(number);
         return prefix + "0".repeat(DIGITS - digits.length()) + digits;
+    }
+
+    /** {@return the digits at the end of the path of a sequential node} */
+    static String numberOf(String path) {
+        return path.substring(path.length() - DIGITS);
     }
 
     /** {@return the lock with the name of a node; empty if that is no valid lock name} */
@@ -67,7 +105,26 @@ final class LockNodeNames {
                 : Optional.empty();
     }
 
-    /** {@return the prefix of a gate, which a recipe sorts like a writer's node but does not take for its own} */
+    /**
+     * {@return the prefix of a gate that the recipe sorts and counts like a writer's node, and never takes for its own}
+     * Empty for an unknown name: a gate that keeps an unknown word can have the client's id, and one without it can be
+     * filtered out.
+     */
+    static Optional<String> respectedGatePrefix(String prefix) {
+        String name = ZnodePaths.nameOf(prefix);
+        String word = SEPARATOR.matcher(MARKED_ID.matcher(name).replaceAll("")).replaceAll("");
+        if (!WORDS.contains(word.toLowerCase(Locale.ROOT))) {
+            return Optional.empty();
+        }
+        String gate = ZnodePaths.nameOf(gatePrefix(prefix)).replace(PLAIN_READER, PLAIN_WRITER);
+        // Nobody knows the writer's mark for a reader's mark in another spelling.
+        String lower = gate.toLowerCase(Locale.ROOT);
+        return lower.contains(PLAIN_READER) || lower.contains("rlock")
+                ? Optional.empty()
+                : Optional.of(prefix.substring(0, prefix.length() - name.length()) + gate);
+    }
+
+    /** {@return a prefix without the ids that are recognized, and with the marks of Curator's and kazoo's writers} */
     static String gatePrefix(String prefix) {
         String name = ZnodePaths.nameOf(prefix);
         return prefix.substring(0, prefix.length() - name.length())

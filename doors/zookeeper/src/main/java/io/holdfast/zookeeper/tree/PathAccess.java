@@ -60,6 +60,11 @@ public record PathAccess(
         return canRead(path) || leadsTo(readable, path);
     }
 
+    /** {@return whether the ACL of a node lets it use that node} */
+    boolean passesAcl(Znode node) {
+        return isAdministrator || node.creator().isEmpty() || node.creator().equals(caller);
+    }
+
     boolean canWrite(String path) {
         return covers(writable, path);
     }

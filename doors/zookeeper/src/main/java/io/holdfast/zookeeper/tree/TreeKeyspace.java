@@ -17,6 +17,7 @@ import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.KeeperRequest;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -130,7 +131,8 @@ public final class TreeKeyspace implements HostedKeyspace {
         Optional<RuntimeException> bug = Optional.empty();
         try {
             switch (KeeperRequest.read(new JuteReader(command.request()))) {
-                case KeeperRequest.Read it -> body = new TreeReads(tree, session.id, access, budget).answer(it);
+                case KeeperRequest.Read it ->
+                    body = new TreeReads(tree, session.id, access, budget, update.hasClosedGates()).answer(it);
                 case KeeperRequest.Write it ->
                     body = new TreeWrites(tree, sessions, locks, update, session, access, budget).single(it);
                 case KeeperRequest.Multi it -> {
@@ -142,7 +144,7 @@ public final class TreeKeyspace implements HostedKeyspace {
                     budget.chargeWork((long) TreeWrites.WORK_PER_NODE
                             * tree.ephemerals(session.id).size());
                     LockClaims claims = new LockClaims(tree, update, locks.queues());
-                    end(session, claims);
+                    end(session, claims, session.connection);
                     claims.commit(false);
                 }
                 case KeeperRequest.Ping it -> {}
@@ -164,11 +166,11 @@ public final class TreeKeyspace implements HostedKeyspace {
                 bug);
     }
 
-    private void end(TreeSession session, LockClaims claims) {
+    private void end(TreeSession session, LockClaims claims, long closedBy) {
         for (String path : List.copyOf(tree.ephemerals(session.id))) {
             claims.delete(tree.existing(path));
         }
-        sessions.remove(session);
+        sessions.remove(session, closedBy);
     }
 
     @Override
@@ -226,7 +228,7 @@ public final class TreeKeyspace implements HostedKeyspace {
         while (work < EXPIRY_BATCH && nextSessionDeadline() <= leaseTimeNanos) {
             TreeSession session = sessions.firstDue().orElseThrow();
             work += 1 + tree.ephemerals(session.id).size() + tree.ephemeralPathBytes(session.id) / 512;
-            end(session, claims);
+            end(session, claims, 0);
         }
         while (work < EXPIRY_BATCH && nextContainerDeadline() <= leaseTimeNanos) {
             Znode container = tree.firstEmptyContainer().orElseThrow();
@@ -239,8 +241,9 @@ public final class TreeKeyspace implements HostedKeyspace {
 
     @Override
     public void onLockChange(long leaseTimeNanos, LockChange change) {
-        // These two arrive for the locks of all clients.
-        if (change instanceof LockChange.UsedByOther || (change instanceof LockChange.Freed && tree.gateCount() == 0)) {
+        // These three arrive for the locks of all clients.
+        boolean isForGates = change instanceof LockChange.Freed || change instanceof LockChange.LeaderChanged;
+        if (change instanceof LockChange.UsedByOther || (isForGates && tree.gateCount() == 0)) {
             return;
         }
         TreeUpdate update = new TreeUpdate(tree, locks, leaseTimeNanos);
@@ -250,6 +253,7 @@ public final class TreeKeyspace implements HostedKeyspace {
 
     @Override
     public List<Bytes> takeMessages() {
+        sessions.takeMessage(messages::add);
         if (messages.isEmpty()) {
             return List.of();
         }
@@ -266,6 +270,31 @@ public final class TreeKeyspace implements HostedKeyspace {
                 .map(session -> new RequestLease(session.timeoutNanos(), session.deadlineNanos));
     }
 
+    /** The data of a node whose ACL hides it is no value, because all who can read the lock would see that. */
+    @Override
+    public Bytes valueOf(LockName name, LeaseOwner.OneShot owner) {
+        return new Bytes(tree.claimedBy(owner).stream()
+                .filter(node -> node.kind() != Znode.Kind.GATE)
+                .min(Comparator.comparingLong(Znode::czxid))
+                .filter(node -> node.creator().isEmpty())
+                .map(node -> node.content().data())
+                .orElse(""));
+    }
+
+    /**
+     * {@return whether a session can be waiting for the deletion of a node} Nothing shows who waits for a plain
+     * ephemeral node, so only its owner does not. Those who wait for a gate have a node beside it.
+     */
+    public boolean contendsWith(long session, String path) {
+        Znode node = tree.get(path);
+        if (node == null || node.kind() != Znode.Kind.GATE) {
+            return node == null || node.session() != session;
+        }
+        String start = path.substring(0, path.lastIndexOf('/') + 1);
+        String next = tree.ephemerals(session).ceiling(start);
+        return next != null && next.startsWith(start);
+    }
+
     /**
      * The zxids at which a node has last changed.
      *
@@ -274,10 +303,18 @@ public final class TreeKeyspace implements HostedKeyspace {
      */
     public record ChangeZxids(long data, long children) {}
 
-    /** {@return when a node has last changed; empty if it does not exist} */
-    public Optional<ChangeZxids> changeZxids(String path) {
-        return Optional.ofNullable(tree.get(path))
-                .map(it -> new ChangeZxids(it.content().zxid(), it.children().zxid()));
+    /**
+     * {@return when a node has last changed for the watches of a session; empty if it does not exist} A contender does
+     * not learn of {@link ZnodeEvent#CHANGED_BY_STORE} here either.
+     */
+    public Optional<ChangeZxids> changeZxids(long session, String path) {
+        return Optional.ofNullable(tree.get(path)).map(it -> {
+            boolean isByStore = (it.kind() == Znode.Kind.GATE && it.claim() != null)
+                    || LockClaims.REVOKE.equals(it.content().data());
+            boolean isHidden = isByStore && contendsWith(session, path);
+            return new ChangeZxids(
+                    isHidden ? it.czxid() : it.content().zxid(), it.children().zxid());
+        });
     }
 
     /** The figures that ZooKeeper's monitoring commands show. */

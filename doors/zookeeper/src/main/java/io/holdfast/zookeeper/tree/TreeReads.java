@@ -11,10 +11,13 @@ import io.holdfast.zookeeper.protocol.ZnodePaths;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Answers one request that reads the tree. */
-record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget) {
+/**
+ * Answers one request that reads the tree.
+ *
+ * @param hasClosedGates as {@link TreeUpdate#hasClosedGates}
+ */
+record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget, boolean hasClosedGates) {
     private static final int READ_RIGHT = 1;
-    private static final int ALL_RIGHTS = 31;
 
     /** {@return the body of the reply} Throws {@link KeeperFailure}. */
     String answer(KeeperRequest.Read read) {
@@ -23,29 +26,53 @@ record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget)
         switch (read.opCode()) {
             case OpCode.EXISTS -> {
                 unless(path.indexOf('\0') < 0, KeeperError.BAD_ARGUMENTS);
-                find(path, access.canFind(path)).writeStat(out);
+                writeStat(find(path, access.canFind(path)), out);
             }
             case OpCode.GET_DATA -> {
-                Znode node = find(path, access.canRead(path));
+                // A cache reads the folder that it lists. The data of any other node is the value of another lock.
+                Znode node = open(path, access.canRead(path) || (hasClosedGates && access.canList(path)));
+                unless(access.canRead(path) || node.canHaveChildren(), KeeperError.NO_AUTH);
                 charge(node.content().length());
-                node.writeStat(out.addString(node.content().data()));
+                writeStat(node, out.addString(node.content().data()));
             }
-            case OpCode.GET_CHILDREN -> writeChildren(find(path, access.canList(path)), out);
+            case OpCode.GET_CHILDREN -> writeChildren(open(path, access.canList(path)), out);
             case OpCode.GET_CHILDREN2 -> {
-                Znode node = find(path, access.canList(path));
-                node.writeStat(writeChildren(node, out));
+                Znode node = open(path, access.canList(path));
+                writeStat(node, writeChildren(node, out));
             }
             case OpCode.GET_ACL -> {
-                Znode node = find(path, access.canFind(path));
-                out.addInt(1).addInt(path.equals(ZnodeTree.CONFIG) ? READ_RIGHT : ALL_RIGHTS);
-                node.writeStat(out.addString("world").addString("anyone"));
+                Znode node = open(path, access.canFind(path));
+                out.addInt(1).addInt(path.equals(ZnodeTree.CONFIG) ? READ_RIGHT : KeeperRequest.Grant.ALL_RIGHTS);
+                boolean isOpen = node.creator().isEmpty();
+                // ZooKeeper also shows x for a hash that it hides.
+                out.addString(isOpen ? "world" : "digest").addString(isOpen ? "anyone" : node.creator() + ":x");
+                writeStat(node, out);
             }
-            case OpCode.GET_ALL_CHILDREN_NUMBER -> out.addInt(countBelow(find(path, access.canList(path))));
+            case OpCode.GET_ALL_CHILDREN_NUMBER -> out.addInt(countBelow(open(path, access.canList(path))));
             case OpCode.GET_EPHEMERALS -> out.addStrings(ephemerals(path.isBlank() ? "" : path));
             case OpCode.SYNC -> out.addString(path); // each read is up to date anyway
             default -> throw new KeeperFailure(KeeperError.UNIMPLEMENTED);
         }
         return out.toString();
+    }
+
+    /**
+     * A recipe can let a node hold that waits in the lock table, for example if several locks share a parent. Such a
+     * node shows the last change of its siblings, which is later than every mzxid that a deleted one has shown
+     * (invariant I2).
+     */
+    private void writeStat(Znode node, JuteWriter out) {
+        long least = hasClosedGates && node.isWaiting()
+                ? tree.existing(ZnodePaths.parentOf(node.path())).children().zxid()
+                : 0;
+        node.writeStat(out, least);
+    }
+
+    /** Finds a node for a request that its ACL restricts. */
+    private Znode open(String path, boolean isAllowed) {
+        Znode node = find(path, isAllowed);
+        unless(access.passesAcl(node), KeeperError.NO_AUTH);
+        return node;
     }
 
     private Znode find(String path, boolean isAllowed) {

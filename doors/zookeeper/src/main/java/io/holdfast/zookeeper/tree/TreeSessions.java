@@ -1,15 +1,20 @@
 package io.holdfast.zookeeper.tree;
 
 import io.holdfast.core.keyspace.KeyspaceLocks;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.zookeeper.tree.SessionStep.Result;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +40,7 @@ final class TreeSessions {
     private final NavigableSet<TreeSession> notAdmitted = new TreeSet<>(
             Comparator.<TreeSession>comparingLong(it -> it.renewedNanos).thenComparingLong(it -> it.id));
     private final UnsavedRecords<Long> unsaved = new UnsavedRecords<>();
+    private final List<SessionChange> unpublished = new ArrayList<>();
 
     TreeSessions(KeyspaceLocks locks) {
         this.locks = locks;
@@ -80,7 +86,7 @@ final class TreeSessions {
             return Result.REFUSED;
         }
         if (!handshake.isAdmitted() && notAdmitted.size() >= MAX_NOT_ADMITTED) {
-            remove(notAdmitted.first());
+            remove(notAdmitted.first(), 0);
         }
         TreeSession session = new TreeSession(handshake.session(), handshake.secret(), handshake.timeoutMillis());
         session.isAdmitted = handshake.isAdmitted();
@@ -141,9 +147,24 @@ final class TreeSessions {
         return ++session.claims;
     }
 
-    private static void move(TreeSession session, long connection) {
+    private void move(TreeSession session, long connection) {
         session.connection = connection;
         session.nextCommand = 0;
+        publish(new SessionChange(session.id, connection, false));
+    }
+
+    private void publish(SessionChange change) {
+        if (locks.featureLevel() >= FeatureLevel.CLOSED_GATES) {
+            unpublished.add(change);
+        }
+    }
+
+    /** Passes on one message about the sessions that have ended or moved since the last call, if there are any. */
+    void takeMessage(Consumer<Bytes> receiver) {
+        if (!unpublished.isEmpty()) {
+            receiver.accept(SessionChange.encode(unpublished));
+            unpublished.clear();
+        }
     }
 
     private void renew(TreeSession session, long sinceNanos) {
@@ -172,8 +193,13 @@ final class TreeSessions {
         }
     }
 
-    /** Removes a session. The caller deletes its nodes. */
-    void remove(TreeSession session) {
+    /**
+     * Removes a session. The caller deletes its nodes.
+     *
+     * @param closedBy the number of the connection that has asked for this; 0 if none has
+     */
+    void remove(TreeSession session, long closedBy) {
+        publish(new SessionChange(session.id, closedBy, true));
         byId.remove(session.id);
         byDeadline.remove(session);
         notAdmitted.remove(session);

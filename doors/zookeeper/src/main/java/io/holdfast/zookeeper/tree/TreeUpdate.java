@@ -2,6 +2,7 @@ package io.holdfast.zookeeper.tree;
 
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
@@ -9,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Changes of the tree that have one zxid. It updates the parents, collects the events, and can undo everything. */
+/** Changes of the tree in one step. It updates the parents, collects the events, and can undo everything. */
 final class TreeUpdate {
     /** An empty container stays at least this long, so that a lock in use does not create its parents each time. */
     static final long CONTAINER_DELAY_NANOS = 5_000_000_000L;
@@ -24,6 +25,7 @@ final class TreeUpdate {
     private final List<ZnodeEvent> events = new ArrayList<>();
     private int keptEvents;
     private long zxid;
+    private long firstZxid = Long.MAX_VALUE;
 
     private record Replaced(String path, @Nullable Znode old) {}
 
@@ -37,12 +39,34 @@ final class TreeUpdate {
     private long zxid() {
         if (zxid == 0) {
             zxid = locks.nextToken().value();
+            firstZxid = Math.min(firstZxid, zxid);
         }
         return zxid;
     }
 
+    /** Gives the later changes a greater zxid than the earlier ones. */
+    void advanceZxid() {
+        zxid = 0;
+    }
+
+    /** {@return whether the rules of {@link FeatureLevel#CLOSED_GATES} apply} */
+    boolean hasClosedGates() {
+        return locks.featureLevel() >= FeatureLevel.CLOSED_GATES;
+    }
+
+    /** {@return whether this update has created a node, so that no client has seen it yet} */
+    boolean hasCreated(Znode node) {
+        return node.czxid() >= firstZxid;
+    }
+
     /** Creates a node whose parent exists. */
-    Znode add(String path, Znode.Kind kind, long session, @Nullable String data, Znode.@Nullable Claim claim) {
+    Znode add(
+            String path,
+            Znode.Kind kind,
+            long session,
+            @Nullable String data,
+            Znode.@Nullable Claim claim,
+            String creator) {
         long time = locks.wallTimeMillis();
         Znode node = new Znode(
                 path,
@@ -52,7 +76,8 @@ final class TreeUpdate {
                 time,
                 new Znode.Content(data, 0, zxid(), time),
                 new Znode.Children(0, 0, zxid(), 0),
-                claim);
+                claim,
+                creator);
         put(node);
         Znode parent = tree.existing(ZnodePaths.parentOf(path));
         Znode.Children before = parent.children();
@@ -75,12 +100,30 @@ final class TreeUpdate {
     }
 
     Znode setData(Znode node, @Nullable String data) {
+        return setData(node, data, ZnodeEvent.DATA_CHANGED);
+    }
+
+    /** Changes the data of a node although no client has asked for it. */
+    void setDataForStore(Znode node, String data) {
+        var unused = setData(node, data, hasClosedGates() ? ZnodeEvent.CHANGED_BY_STORE : ZnodeEvent.DATA_CHANGED);
+    }
+
+    private Znode setData(Znode node, @Nullable String data, int eventType) {
         int next = node.content().version() + 1;
         // In a request, −1 means any version.
         Znode changed = node.with(new Znode.Content(data, next == -1 ? 0 : next, zxid(), locks.wallTimeMillis()));
         put(changed);
-        events.add(new ZnodeEvent(ZnodeEvent.DATA_CHANGED, node.path()));
+        events.add(new ZnodeEvent(eventType, node.path()));
         return changed;
+    }
+
+    /** Counts a grant as a change of its parent's children, so that no node behind it shows a lower mzxid. */
+    void raiseSiblings(Znode granted, long token) {
+        Znode parent = tree.existing(ZnodePaths.parentOf(granted.path()));
+        Znode.Children old = parent.children();
+        if (token > old.zxid()) {
+            put(parent.with(new Znode.Children(old.created(), old.count(), token, old.deleteAtNanos())));
+        }
     }
 
     void put(Znode node) {

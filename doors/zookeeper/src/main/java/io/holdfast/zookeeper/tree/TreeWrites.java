@@ -10,7 +10,6 @@ import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
-import io.holdfast.door.OwnerPseudonyms;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.KeeperRequest;
@@ -18,6 +17,7 @@ import io.holdfast.zookeeper.protocol.OpCode;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +59,9 @@ final class TreeWrites {
     private final long freeBytes;
     private boolean isMulti;
     private int failure = KeeperError.OK;
+
+    /** The plain ephemeral node whose lock was in use, so that the multi has failed. */
+    private KeeperRequest.@Nullable Create blocked;
 
     TreeWrites(
             ZnodeTree tree,
@@ -107,6 +110,12 @@ final class TreeWrites {
             }
         } else {
             update.rollBack();
+            if (blocked != null && update.hasClosedGates()) {
+                leaveGateAfterMulti(blocked);
+            }
+            if (failure == KeeperError.NODE_EXISTS && update.hasClosedGates()) {
+                parts.forEach(this::keepGateApartFromPart);
+            }
             for (int i = 0; i < parts.size(); i++) {
                 int error = i < nodes.size()
                         ? KeeperError.OK
@@ -115,6 +124,15 @@ final class TreeWrites {
             }
         }
         return out.addInt(OpCode.ERROR).addBoolean(true).addInt(-1).toString();
+    }
+
+    /** The undo can have removed the parent, or restored a node at the path. */
+    private void leaveGateAfterMulti(KeeperRequest.Create request) {
+        Znode parent = tree.get(ZnodePaths.parentOf(request.path()));
+        LockName lock = LockNodeNames.lockAt(request.path()).orElseThrow();
+        if (parent != null && parent.canHaveChildren() && tree.get(request.path()) == null) {
+            foreign(lock).ifPresent(ahead -> leaveGate(request, lock, ahead));
+        }
     }
 
     /** {@return the error of the part of the multi that has failed; 0 if none has} */
@@ -175,6 +193,7 @@ final class TreeWrites {
 
     private Znode withVersion(String path, int version) {
         Znode node = find(path);
+        unless(access.passesAcl(node), KeeperError.NO_AUTH);
         unless(version == -1 || version == node.content().version(), KeeperError.BAD_VERSION);
         return node;
     }
@@ -201,6 +220,7 @@ final class TreeWrites {
         unless(access.canWrite(request.path()) && !isSystem(request.path()), KeeperError.NO_AUTH);
         Znode node = withVersion(request.path(), request.version());
         unless(canChange(node), KeeperError.NO_AUTH);
+        claims.dataChanged(node);
         return update.setData(node, request.data());
     }
 
@@ -209,6 +229,7 @@ final class TreeWrites {
         unless(hasParent(path) && !path.equals(ZnodePaths.ROOT) && !isSystem(path), KeeperError.BAD_ARGUMENTS);
         unless(access.canWrite(path), KeeperError.NO_AUTH);
         Znode node = withVersion(path, request.version());
+        unless(access.passesAcl(find(ZnodePaths.parentOf(path))), KeeperError.NO_AUTH);
         unless(node.children().count() == 0, KeeperError.NOT_EMPTY);
         unless(canChange(node), KeeperError.NO_AUTH);
         claims.delete(node);
@@ -227,7 +248,7 @@ final class TreeWrites {
         unless(flags >= 0 && flags <= LAST_WITH_TTL, KeeperError.BAD_ARGUMENTS);
         unless(flags <= CONTAINER && request.opCode() != OpCode.CREATE_TTL, KeeperError.UNIMPLEMENTED);
         unless(hasParent(prefix), KeeperError.BAD_ARGUMENTS);
-        unless(request.isOpenAcl(), KeeperError.INVALID_ACL);
+        unless(KeeperRequest.Grant.isOpen(request.acl()) || isOnlyForCaller(request.acl()), KeeperError.INVALID_ACL);
         boolean isEphemeral = (flags & EPHEMERAL) != 0;
         boolean isSequential = (flags & SEQUENTIAL) != 0;
         boolean isBare = !isEphemeral
@@ -236,22 +257,54 @@ final class TreeWrites {
         unless(access.canWrite(prefix) || (isBare && access.needsAsParent(prefix)), KeeperError.NO_AUTH);
 
         Znode parent = find(ZnodePaths.parentOf(prefix));
+        unless(access.passesAcl(parent), KeeperError.NO_AUTH);
         String path =
                 isSequential ? LockNodeNames.numbered(prefix, parent.children().created()) : prefix;
+        if (!isMulti) {
+            keepGateApartFrom(request);
+        }
         checkNew(path);
         unless(!isSystem(path), KeeperError.NO_AUTH);
         unless(parent.canHaveChildren(), KeeperError.NO_CHILDREN_FOR_EPHEMERALS);
         if (!isEphemeral) {
             Znode.Kind kind = flags == CONTAINER ? Znode.Kind.CONTAINER : Znode.Kind.PERSISTENT;
-            return update.add(path, kind, 0, request.data(), null);
+            return update.add(path, kind, 0, request.data(), null, creatorOf(request));
         }
         unless(
                 tree.ephemerals(session.id).size() < MAX_EPHEMERALS
                         && tree.ephemeralPathBytes(session.id) + path.length() <= MAX_EPHEMERAL_PATH_BYTES,
                 KeeperError.SYSTEM_ERROR);
-        return isSequential
-                ? createWaiter(prefix, parent.children().created(), request.data())
-                : createHolder(path, request.data());
+        return isSequential ? createWaiter(request, parent.children().created()) : createHolder(request);
+    }
+
+    /** A caller without a name cannot be told from others, so nobody could enforce its ACL. */
+    private boolean isOnlyForCaller(List<KeeperRequest.Grant> acl) {
+        return update.hasClosedGates()
+                && !access.caller().isEmpty()
+                && !acl.isEmpty()
+                && acl.stream().allMatch(it -> it.isOnlyFor(access.caller()));
+    }
+
+    private String creatorOf(KeeperRequest.Create request) {
+        return KeeperRequest.Grant.isOpen(request.acl()) ? "" : access.caller();
+    }
+
+    /** The client looks at all nodes of its multi, also at those after the part that has failed. */
+    private void keepGateApartFromPart(KeeperRequest.Write part) {
+        budget.chargeScan(2L * access.size());
+        if (part instanceof KeeperRequest.Create it && access.canWrite(it.path())) {
+            keepGateApartFrom(it);
+        }
+    }
+
+    /** After {@code NodeExists}, a recipe can read the node and take it for its own if it has the same data. */
+    private void keepGateApartFrom(KeeperRequest.Create request) {
+        Znode gate = request.flags() == EPHEMERAL ? tree.get(request.path()) : null;
+        if (gate != null && gate.isPlainGate() && Objects.equals(gate.content().data(), request.data())) {
+            LockName lock = LockNodeNames.lockAt(gate.path()).orElseThrow();
+            new GateData(tree, update, locks.queues()).showLeader(lock, request.data());
+            update.keep();
+        }
     }
 
     private void checkNew(String path) {
@@ -259,17 +312,18 @@ final class TreeWrites {
         unless(tree.get(path) == null, KeeperError.NODE_EXISTS);
     }
 
-    private Znode addEphemeral(String path, @Nullable String data, Znode.@Nullable Claim claim) {
-        return update.add(path, Znode.Kind.EPHEMERAL, session.id, data, claim);
+    private Znode addEphemeral(String path, KeeperRequest.Create request, Znode.@Nullable Claim claim) {
+        return update.add(path, Znode.Kind.EPHEMERAL, session.id, request.data(), claim, creatorOf(request));
     }
 
     /** Creates an ephemeral sequential node, which is a place in the queue of a lock. */
-    private Znode createWaiter(String prefix, long number, @Nullable String data) {
+    private Znode createWaiter(KeeperRequest.Create request, long number) {
+        String prefix = request.path();
         String path = LockNodeNames.numbered(prefix, number);
         String lockPath = LockNodeNames.lockPathOfSequential(prefix);
         LockName lock = LockNodeNames.lockAt(lockPath).orElse(null);
         if (lock == null) {
-            return addEphemeral(path, data, null);
+            return addEphemeral(path, request, null);
         }
         unless(access.canWrite(lockPath), KeeperError.NO_AUTH);
         HoldMode mode = LockNodeNames.isReader(prefix) ? HoldMode.SHARED : HoldMode.EXCLUSIVE;
@@ -278,36 +332,54 @@ final class TreeWrites {
                 claims.newRequests() == 0 && locks.queues().isOpenTo(lock, mode) ? Optional.empty() : foreign(lock);
         Znode.Claim claim = newClaim(lock, mode);
         if (ahead.isPresent()) {
-            String gate = LockNodeNames.numbered(LockNodeNames.gatePrefix(prefix), number);
+            String gate = LockNodeNames.numbered(gatePrefix(prefix), number);
             checkNew(gate);
             addGate(gate, ahead.get(), claim);
+            if (update.hasClosedGates()) {
+                update.advanceZxid(); // for recipes that sort by czxid
+            }
             path = LockNodeNames.numbered(prefix, number + 1);
             checkNew(path);
         }
-        return addEphemeral(path, data, claim);
+        return addEphemeral(path, request, claim);
+    }
+
+    private String gatePrefix(String prefix) {
+        return update.hasClosedGates()
+                ? LockNodeNames.respectedGatePrefix(prefix)
+                        .orElseThrow(() -> new KeeperFailure(KeeperError.BAD_ARGUMENTS))
+                : LockNodeNames.gatePrefix(prefix);
     }
 
     /** Creates an ephemeral node that is not sequential. It holds the lock with its own name, and does not wait. */
-    private Znode createHolder(String path, @Nullable String data) {
+    private Znode createHolder(KeeperRequest.Create request) {
+        String path = request.path();
         Optional<Znode.Claim> joined = LockNodeNames.writerSuffixOf(path)
                 .flatMap(suffix -> LockNodeNames.lockAt(ZnodePaths.parentOf(path))
                         .map(written -> ownWriter(path, suffix, written)));
         LockName lock = LockNodeNames.lockAt(path).orElse(null);
         if (joined.isPresent() || lock == null) {
-            return addEphemeral(path, data, joined.orElse(null));
+            return addEphemeral(path, request, joined.orElse(null));
         }
         // All nodes that can request this lock are at or below the path, so the tree has none.
         Optional<KeyspaceQueues.Participant> ahead = foreign(lock);
         if (ahead.isEmpty()) {
-            return addEphemeral(path, data, newClaim(lock, HoldMode.EXCLUSIVE));
+            return addEphemeral(path, request, newClaim(lock, HoldMode.EXCLUSIVE));
         }
-        if (!isMulti) {
-            // The client will watch this node until it is deleted.
-            addGate(path, ahead.get(), null);
-            checkFreeBytes();
-            update.keep();
+        if (isMulti) {
+            blocked = request;
+        } else {
+            leaveGate(request, lock, ahead.get());
         }
         throw new KeeperFailure(KeeperError.NODE_EXISTS);
+    }
+
+    /** Adds a gate that stays although the request fails. The client will watch it until it is deleted. */
+    private void leaveGate(KeeperRequest.Create request, LockName lock, KeyspaceQueues.Participant ahead) {
+        addGate(request.path(), ahead, null);
+        new GateData(tree, update, locks.queues()).showLeader(lock, request.data());
+        checkFreeBytes();
+        update.keep();
     }
 
     /**
@@ -367,10 +439,10 @@ final class TreeWrites {
     }
 
     private void addGate(String path, KeyspaceQueues.Participant ahead, Znode.@Nullable Claim claim) {
-        // The id of an owner can release its locks, and other principals can read the gate.
-        String owner = access.caller().isEmpty()
-                ? ahead.name()
-                : ahead.owner().map(OwnerPseudonyms::of).orElse(ahead.name());
-        var unused = update.add(path, Znode.Kind.GATE, 0, ZnodePaths.toBytes("holdfast:" + owner), claim);
+        // The id of an owner can release its locks. The rule for callers without a name remains for old log entries.
+        String data = update.hasClosedGates() || !access.caller().isEmpty()
+                ? GateData.pseudonym(ahead)
+                : ZnodePaths.toBytes("holdfast:" + ahead.name());
+        var unused = update.add(path, Znode.Kind.GATE, 0, data, claim, "");
     }
 }

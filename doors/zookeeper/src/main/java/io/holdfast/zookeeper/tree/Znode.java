@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param session the session of an ephemeral node; otherwise 0
  * @param claim the request in the lock table that the node stands for, or that a gate holds back; null if there is none
+ * @param creator the only caller that can use it, apart from administrators; empty if its ACL is open
  */
 record Znode(
         String path,
@@ -21,11 +22,15 @@ record Znode(
         long ctime,
         Content content,
         Children children,
-        @Nullable Claim claim) {
+        @Nullable Claim claim,
+        String creator) {
     /** The owner that clients see in a gate. No session has this id. */
     private static final long GATE_OWNER = 1;
 
     private static final int FORMAT = 1;
+
+    /** Only a node with a creator has this format, so that all other records stay readable for older versions. */
+    private static final int FORMAT_WITH_CREATOR = 2;
 
     enum Kind {
         PERSISTENT('p'),
@@ -74,34 +79,52 @@ record Znode(
     record Claim(LockName lock, LeaseOwner.OneShot owner, long token) {}
 
     Znode with(Content changed) {
-        return new Znode(path, kind, session, czxid, ctime, changed, children, claim);
+        return new Znode(path, kind, session, czxid, ctime, changed, children, claim, creator);
     }
 
     Znode with(Children changed) {
-        return new Znode(path, kind, session, czxid, ctime, content, changed, claim);
+        return new Znode(path, kind, session, czxid, ctime, content, changed, claim, creator);
     }
 
     Znode withToken(long token) {
         Claim granted = claim == null ? null : new Claim(claim.lock, claim.owner, token);
-        return new Znode(path, kind, session, czxid, ctime, content, children, granted);
+        return new Znode(path, kind, session, czxid, ctime, content, children, granted, creator);
     }
 
     boolean canHaveChildren() {
         return kind == Kind.PERSISTENT || kind == Kind.CONTAINER;
     }
 
+    /** {@return whether it is a gate at the path of a lock, and not in a queue} */
+    boolean isPlainGate() {
+        return kind == Kind.GATE && claim == null;
+    }
+
+    /** {@return whether it stands for a request that the lock table has not granted} */
+    boolean isWaiting() {
+        return claim != null && claim.token == 0;
+    }
+
     /** A grant sets the mzxid to the token, and notifies nobody. Caches need it to grow when the data changes. */
-    private long mzxid() {
-        if (claim == null || claim.token == 0) {
+    private long mzxid(long leastWhileWaiting) {
+        if (claim == null) {
             return content.zxid;
+        }
+        if (claim.token == 0) {
+            return Math.max(leastWhileWaiting, content.zxid);
         }
         return content.version == 0 ? claim.token : Math.max(claim.token, content.zxid);
     }
 
     /** Writes ZooKeeper's record {@code Stat}. */
     JuteWriter writeStat(JuteWriter out) {
+        return writeStat(out, 0);
+    }
+
+    /** The same, with the least mzxid that it shows while it waits. */
+    JuteWriter writeStat(JuteWriter out, long leastWhileWaiting) {
         return out.addLong(czxid)
-                .addLong(mzxid())
+                .addLong(mzxid(leastWhileWaiting))
                 .addLong(ctime)
                 .addLong(content.time)
                 .addInt(content.version)
@@ -118,13 +141,14 @@ record Znode(
         return 500
                 + 3L * path.length()
                 + content.length()
+                + creator.length()
                 + (claim == null ? 0 : 400 + 2L * claim.lock.value().length());
     }
 
     /** {@return the content of its snapshot record} */
     String encode() {
         JuteWriter out = new JuteWriter()
-                .addByte(FORMAT)
+                .addByte(creator.isEmpty() ? FORMAT : FORMAT_WITH_CREATOR)
                 .addByte(kind.tag)
                 .addLong(session)
                 .addLong(czxid)
@@ -143,14 +167,15 @@ record Znode(
                     .addString(claim.owner.id())
                     .addLong(claim.token);
         }
-        return out.toString();
+        return (creator.isEmpty() ? out : out.addString(creator)).toString();
     }
 
     static Znode decode(String path, String record) {
         JuteReader in = new JuteReader(record);
         int format = in.readByte();
-        if (format != FORMAT) {
-            throw new IllegalArgumentException("a node has format " + format + "; this version knows " + FORMAT);
+        if (format != FORMAT && format != FORMAT_WITH_CREATOR) {
+            throw new IllegalArgumentException(
+                    "a node has format " + format + "; this version knows " + FORMAT + " and " + FORMAT_WITH_CREATOR);
         }
         return new Znode(
                 path,
@@ -165,6 +190,7 @@ record Znode(
                                 new LockName(ZnodePaths.toText(in.readString())),
                                 new LeaseOwner.OneShot(in.readString()),
                                 in.readLong())
-                        : null);
+                        : null,
+                format == FORMAT ? "" : in.readString());
     }
 }

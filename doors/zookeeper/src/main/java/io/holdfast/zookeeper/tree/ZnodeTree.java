@@ -1,6 +1,7 @@
 package io.holdfast.zookeeper.tree;
 
 import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.LockName;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
 import java.util.Collection;
 import java.util.Collections;
@@ -27,6 +28,11 @@ final class ZnodeTree {
     private static final List<Znode> INITIAL =
             List.of(initial(ZnodePaths.ROOT, 1), initial(SYSTEM, 2), initial(CONFIG, 0), initial(SYSTEM + "/quota", 0));
 
+    /** The nodes of one multi have the same czxid. */
+    private static final Comparator<Znode> BY_AGE = Comparator.comparingLong(Znode::czxid)
+            .thenComparing(it -> LockNodeNames.numberOf(it.path()))
+            .thenComparing(Znode::path);
+
     /** The nodes by {@link #key}. */
     private final NavigableMap<String, Znode> nodes = new TreeMap<>();
 
@@ -34,6 +40,13 @@ final class ZnodeTree {
     private final Map<String, NavigableSet<String>> pathsByOwner = new TreeMap<>();
     private final NavigableSet<Znode> emptyContainers = new TreeSet<>(
             Comparator.<Znode>comparingLong(it -> it.children().deleteAtNanos()).thenComparing(Znode::path));
+
+    /** The gates before waiting nodes, oldest first. */
+    private final Map<LockName, NavigableSet<Znode>> gatesByLock = new TreeMap<>();
+
+    /** The number of waiting nodes by {@link #dataKey}. */
+    private final Map<String, Integer> waitersByData = new TreeMap<>();
+
     private final UnsavedRecords<String> unsaved = new UnsavedRecords<>();
     private long bytes;
     private int gates;
@@ -56,7 +69,8 @@ final class ZnodeTree {
                 0,
                 new Znode.Content("", 0, 0, 0),
                 new Znode.Children(0, children, 0, 0),
-                null);
+                null,
+                "");
     }
 
     /** {@return the path with a zero in place of its last slash, so that the children of a node are neighbours} */
@@ -116,6 +130,13 @@ final class ZnodeTree {
             pathsByOwner
                     .computeIfAbsent(node.claim().owner().id(), id -> new TreeSet<>())
                     .add(node.path());
+            if (node.kind() == Znode.Kind.GATE) {
+                gatesByLock
+                        .computeIfAbsent(node.claim().lock(), lock -> new TreeSet<>(BY_AGE))
+                        .add(node);
+            } else if (node.isWaiting()) {
+                waitersByData.merge(dataKey(node.claim().lock(), node.content().data()), 1, Integer::sum);
+            }
         }
         if (node.children().deleteAtNanos() != 0) {
             emptyContainers.add(node);
@@ -137,6 +158,14 @@ final class ZnodeTree {
                 paths.remove(node.path());
                 return paths.isEmpty() ? null : paths;
             });
+            if (node.kind() == Znode.Kind.GATE) {
+                gatesByLock.computeIfPresent(
+                        node.claim().lock(), (lock, all) -> all.remove(node) && all.isEmpty() ? null : all);
+            } else if (node.isWaiting()) {
+                waitersByData.computeIfPresent(
+                        dataKey(node.claim().lock(), node.content().data()),
+                        (key, count) -> count == 1 ? null : count - 1);
+            }
         }
         if (node.children().deleteAtNanos() != 0) {
             emptyContainers.remove(node);
@@ -175,6 +204,26 @@ final class ZnodeTree {
     List<Znode> claimedBy(LeaseOwner.OneShot owner) {
         NavigableSet<String> paths = pathsByOwner.get(owner.id());
         return paths == null ? List.of() : paths.stream().map(this::existing).toList();
+    }
+
+    /** {@return the gate at the path of a lock, or else the oldest gate in its queue; null if it has none} */
+    @Nullable
+    Znode firstGate(LockName lock) {
+        NavigableSet<Znode> inQueue = gatesByLock.get(lock);
+        Znode plain = gates == 0 || inQueue != null ? null : get(LockNodeNames.pathOf(lock));
+        if (plain != null && plain.isPlainGate()) {
+            return plain;
+        }
+        return inQueue == null ? null : inQueue.first();
+    }
+
+    /** {@return whether a node with this data waits for a lock} It compares hashes, so true can be wrong. */
+    boolean mayWaitWith(LockName lock, String data) {
+        return waitersByData.containsKey(dataKey(lock, data));
+    }
+
+    private static String dataKey(LockName lock, @Nullable String data) {
+        return Objects.hashCode(data) + " " + lock.value();
     }
 
     /** {@return the empty container that is due first} */

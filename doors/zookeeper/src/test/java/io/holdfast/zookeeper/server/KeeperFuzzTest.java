@@ -3,7 +3,6 @@ package io.holdfast.zookeeper.server;
 import static io.holdfast.zookeeper.protocol.KeeperError.SYSTEM_ERROR;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.HoldTerms;
@@ -11,10 +10,7 @@ import io.holdfast.zookeeper.tree.TreeKeyspace;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.proto.ConnectRequest;
@@ -56,8 +52,8 @@ class KeeperFuzzTest {
                 WireClient.Reply reply = client.receive().orElseThrow();
                 assertThat(reply.xid()).as("seed %d", seed).isEqualTo(xid);
                 assertThat(reply.error()).as("seed %d", seed).isNotEqualTo(SYSTEM_ERROR);
+                node.reload();
             }
-            assertThat(node.copy().digest()).as("seed %d", seed).isEqualTo(node.table.digest());
         }
     }
 
@@ -73,6 +69,7 @@ class KeeperFuzzTest {
             RandomRequests.Call call = requests.next();
             client.write(damage(WireClient.frame(new RequestHeader(1, call.opCode()), call.request()), 0, random));
             client.disconnect();
+            node.reload();
         }
         node.pass(Duration.ofMinutes(1));
         for (int i = 0; i < SEEDS; i++) {
@@ -100,13 +97,13 @@ class KeeperFuzzTest {
                 node.apply(next);
                 RandomRequests.Call call = requests.next();
                 client.send(call.opCode(), call.request());
+                node.reload();
             }
-            assertThat(node.copy().digest()).as("seed %d", seed).isEqualTo(node.table.digest());
         }
     }
 
     @Test
-    void the_saved_changes_restore_the_same_tree_and_nothing_is_left_when_all_clients_are_gone() {
+    void the_saved_changes_restore_the_same_table_and_nothing_is_left_when_all_clients_are_gone() {
         for (int seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             RandomRequests requests = new RandomRequests(random, "/r");
@@ -114,7 +111,6 @@ class KeeperFuzzTest {
             assertThat(node.keyspace().digest()).isZero();
             WireClient client = WireClient.of(node);
             client.create("/r", CreateMode.PERSISTENT);
-            SortedMap<String, String> saved = new TreeMap<>();
             for (int i = 0; i < 100; i++) {
                 String lock = List.of("r", "r/a", "r/a/b").get(random.nextInt(3));
                 switch (random.nextInt(10)) {
@@ -126,18 +122,9 @@ class KeeperFuzzTest {
                                 .isNotEqualTo(SYSTEM_ERROR);
                     }
                 }
-                if (random.nextInt(10) == 0) {
-                    node.keyspace()
-                            .takeChanges()
-                            .forEach((id, content) -> saved.compute(id, (it, old) -> content.orElse(null)));
-                    assertThat(node.keyspace().records())
-                            .as("seed %d", seed)
-                            .containsExactlyElementsOf(saved.entrySet().stream()
-                                    .map(it -> Map.entry(it.getKey(), it.getValue()))
-                                    .toList());
-                    LockTable copy = node.copy();
-                    assertThat(copy.bytes()).as("seed %d", seed).isEqualTo(node.table.bytes());
-                    node.table = copy;
+                // Several steps between two saves also create and delete one record.
+                if (seed % 2 == 0 || random.nextInt(10) == 0) {
+                    node.reload();
                 }
             }
             node.pass(Duration.ofHours(2));

@@ -1,6 +1,7 @@
 package io.holdfast.zookeeper.server;
 
 import static io.holdfast.zookeeper.protocol.KeeperError.AUTH_FAILED;
+import static io.holdfast.zookeeper.protocol.KeeperError.INVALID_ACL;
 import static io.holdfast.zookeeper.protocol.KeeperError.NO_AUTH;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.apache.zookeeper.CreateMode.CONTAINER;
@@ -17,10 +18,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooDefs.OpCode;
+import org.apache.zookeeper.data.ACL;
+import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.proto.AddWatchRequest;
 import org.apache.zookeeper.proto.AuthPacket;
+import org.apache.zookeeper.proto.CreateRequest;
+import org.apache.zookeeper.proto.GetACLRequest;
+import org.apache.zookeeper.proto.GetACLResponse;
 import org.apache.zookeeper.proto.GetChildrenRequest;
+import org.apache.zookeeper.proto.GetDataRequest;
 import org.apache.zookeeper.proto.SetWatches;
 import org.apache.zookeeper.proto.SetWatches2;
 import org.junit.jupiter.api.BeforeEach;
@@ -53,6 +62,114 @@ class KeeperPermissionsTest {
         shop.create("/orders", CONTAINER);
         shop.create("/orders/1", EPHEMERAL);
         return shop;
+    }
+
+    /** The Java client stops at {@code AuthFailed}, and never learns that its session has expired. */
+    private static void assertClosedWithoutReply(WireClient client, String credentials) {
+        client.send(OpCode.auth, new AuthPacket(0, "digest", credentials.getBytes(UTF_8)));
+        assertThat(client.receive()).isEmpty();
+        assertThat(client.isOpen()).isFalse();
+    }
+
+    private static int create(WireClient client, String path, CreateMode mode, List<ACL> acl) {
+        return client.call(OpCode.create, new CreateRequest(path, new byte[] {'x'}, acl, mode.toFlag()))
+                .error();
+    }
+
+    private static int getData(WireClient client, String path) {
+        return client.call(OpCode.getData, new GetDataRequest(path, false)).error();
+    }
+
+    @Test
+    void a_holder_whose_token_was_removed_is_disconnected_until_it_learns_of_the_expiry() {
+        WireClient shop = holder();
+        node.principals.remove("shop-token");
+
+        assertClosedWithoutReply(shop.resume(node), "shop:shop-token");
+        node.pass(Duration.ofMillis(WireClient.TIMEOUT_MILLIS));
+
+        assertThat(shop.resume(node).session.getTimeOut()).as("expired").isZero();
+    }
+
+    @Test
+    void a_holder_with_credentials_for_zookeeper_continues_after_the_first_principal_is_created() {
+        node.principals.clear();
+        WireClient early = as("old");
+        early.create("/job", EPHEMERAL);
+        createPrincipals();
+        node.admitsAnybody = true;
+
+        WireClient moved = early.resume(node);
+
+        assertThat(moved.auth("old:old-token")).isZero();
+        assertThat(moved.delete("/job")).isZero();
+        assertThat(WireClient.of(node).auth("old:old-token")).isEqualTo(AUTH_FAILED);
+    }
+
+    @Test
+    void the_scheme_ip_is_accepted_and_gives_no_permission() {
+        WireClient client = WireClient.of(node);
+
+        assertThat(client.call(OpCode.auth, new AuthPacket(0, "ip", new byte[0]))
+                        .error())
+                .isZero();
+
+        assertThat(client.tryCreate("/orders", PERSISTENT)).isEqualTo(NO_AUTH);
+        assertThat(client.auth("shop:shop-token")).isZero();
+    }
+
+    @Test
+    void the_acl_of_the_creator_keeps_other_principals_out() {
+        WireClient shop = holder();
+        List<ACL> byName = List.of(new ACL(ZooDefs.Perms.ALL, new Id("digest", "shop:hash")));
+        assertThat(List.of(
+                        create(shop, "/orders/own", PERSISTENT, ZooDefs.Ids.CREATOR_ALL_ACL),
+                        create(shop, "/orders/own/open", PERSISTENT, ZooDefs.Ids.OPEN_ACL_UNSAFE),
+                        create(shop, "/orders/leader", EPHEMERAL, byName),
+                        create(shop, "/orders/leaf", PERSISTENT, byName)))
+                .containsOnly(0);
+        node.reload();
+        WireClient mail = as("mail");
+
+        assertThat(List.of(
+                        getData(mail, "/orders/own"),
+                        mail.call(OpCode.getChildren, new GetChildrenRequest("/orders/own", false))
+                                .error(),
+                        mail.setData("/orders/own", new byte[0]),
+                        mail.tryCreate("/orders/own/new", PERSISTENT),
+                        mail.delete("/orders/own/open"),
+                        mail.delete("/orders/leaf")))
+                .containsOnly(NO_AUTH);
+        assertThat(node.holders("orders/leader").getFirst().terms().value()).isEmpty();
+        assertThat(List.of(shop.data("/orders/own"), as("ops").data("/orders/own")))
+                .containsOnly("x");
+        assertThat(shop.call(OpCode.getACL, new GetACLRequest("/orders/own"))
+                        .as(new GetACLResponse())
+                        .getAcl())
+                .containsExactly(new ACL(ZooDefs.Perms.ALL, new Id("digest", "shop:x")));
+        assertThat(create(mail, "/orders/other", PERSISTENT, byName)).isEqualTo(INVALID_ACL);
+    }
+
+    @Test
+    void the_acl_of_a_creator_without_a_name_is_refused() {
+        node.principals.clear();
+
+        assertThat(create(as("old"), "/a", PERSISTENT, ZooDefs.Ids.CREATOR_ALL_ACL))
+                .isEqualTo(INVALID_ACL);
+    }
+
+    @Test
+    void a_principal_reads_the_folder_that_it_can_list_but_not_a_lock_with_that_name() {
+        WireClient ops = as("ops");
+        WireClient shop = as("shop");
+        ops.create("/orders", EPHEMERAL, "leader");
+        assertThat(getData(shop, "/orders")).isEqualTo(NO_AUTH);
+
+        ops.delete("/orders");
+        ops.create("/orders", PERSISTENT, "folder");
+
+        assertThat(shop.data("/orders")).isEqualTo("folder");
+        assertThat(getData(shop, "/")).isEqualTo(NO_AUTH);
     }
 
     @Test
@@ -126,8 +243,7 @@ class KeeperPermissionsTest {
         node.table = node.copy();
 
         WireClient mail = shop.resume(node);
-        assertThat(mail.auth("mail:mail-token")).isEqualTo(AUTH_FAILED);
-        assertThat(mail.isOpen()).isFalse();
+        assertClosedWithoutReply(mail, "mail:mail-token");
         assertThat(shop.watch("/orders/1")).isTrue();
 
         WireClient moved = shop.resume(node);

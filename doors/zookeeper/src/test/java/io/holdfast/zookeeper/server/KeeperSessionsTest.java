@@ -7,9 +7,12 @@ import static org.apache.zookeeper.CreateMode.PERSISTENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.proto.ConnectRequest;
@@ -17,6 +20,8 @@ import org.apache.zookeeper.proto.ExistsRequest;
 import org.apache.zookeeper.proto.SetDataRequest;
 import org.apache.zookeeper.proto.SetWatches;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Handshakes, expiry, and the order of commands and frames. */
 class KeeperSessionsTest {
@@ -60,6 +65,49 @@ class KeeperSessionsTest {
         wire.write(Arrays.copyOf(frame, frame.length - 1));
 
         assertThat(wire.read()).hasSize(36).startsWith(0, 0, 0, 0, 0, 0, 4_000 >> 8, 4_000 & 0xFF);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 20, 20", "2, 90, 30", "60, 90, 60", "60, 20, 20"})
+    void the_timeout_stays_within_the_settings(int min, int max, int seconds) {
+        var settings = new KeeperSettings(1_024, Duration.ofSeconds(min), Duration.ofSeconds(max));
+
+        WireClient asksFor30 = WireClient.of(new MemoryNode(FeatureLevel.NEWEST, settings));
+
+        assertThat(asksFor30.session.getTimeOut()).isEqualTo(1_000 * seconds);
+    }
+
+    @Test
+    void a_connection_is_closed_at_once_when_its_session_moves() {
+        WireClient moved = client.resume(node);
+
+        assertThat(client.isOpen()).isFalse();
+        assertThat(moved.isOpen()).isTrue();
+    }
+
+    @Test
+    void a_connection_is_closed_at_once_when_its_session_expires() {
+        // The clock of the leader is ahead of this node's timer.
+        node.applyAhead(TIMEOUT);
+
+        assertThat(client.isOpen()).isFalse();
+    }
+
+    @Test
+    void a_handshake_whose_session_ends_before_its_reply_is_not_answered() {
+        node.isStopped = true;
+        WireClient late = new WireClient(WireClient.wire(node));
+        late.sendHandshake(client.session.getSessionId(), client.session.getPasswd(), 0);
+        MemoryNode.Submitted handshake = node.log.remove();
+        CompletableFuture<Bytes> delayed = new CompletableFuture<>();
+        node.apply(new MemoryNode.Submitted(handshake.command(), delayed));
+        node.isStopped = false;
+        client.resume(node).call(OpCode.closeSession);
+
+        handshake.reply().complete(delayed.join());
+
+        assertThat(late.receiveHandshake()).isFalse();
+        assertThat(late.isOpen()).isFalse();
     }
 
     @Test
@@ -116,7 +164,11 @@ class KeeperSessionsTest {
     @Test
     void no_frame_promises_more_time_than_the_session_has() {
         client.watch("/a");
-        node.pass(TIMEOUT.dividedBy(2));
+        client.watch("/b");
+        node.pass(TIMEOUT.dividedBy(3));
+        WireClient.of(node).create("/b", PERSISTENT);
+        assertThat(client.takeEvents()).containsExactly("NodeCreated /b");
+        node.pass(Duration.ofNanos(1));
         WireClient.of(node).create("/a", PERSISTENT);
         assertThat(client.takeEvents()).isEmpty();
 

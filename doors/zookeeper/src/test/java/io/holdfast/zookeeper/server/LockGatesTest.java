@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.server;
 
+import static io.holdfast.zookeeper.protocol.KeeperError.BAD_ARGUMENTS;
 import static io.holdfast.zookeeper.protocol.KeeperError.NODE_EXISTS;
 import static io.holdfast.zookeeper.protocol.KeeperError.NO_AUTH;
 import static io.holdfast.zookeeper.protocol.KeeperError.NO_NODE;
@@ -10,12 +11,15 @@ import static org.apache.zookeeper.CreateMode.PERSISTENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
+import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.HoldView;
+import io.holdfast.core.view.TokenStatus;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.proto.Create2Response;
@@ -23,6 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One name is one lock: the nodes of ZooKeeper clients, and the clients of all other protocols. */
 class LockGatesTest {
@@ -66,7 +71,13 @@ class LockGatesTest {
         "_c_0a1b2c3d-0000-4000-8000-0123456789ab-lock-, _c_ffffffff-ffff-ffff-ffff-ffffffffffff-lock-",
         "_c_0a1b2c3d-0000-4000-8000-0123456789ab-__READ__, _c_ffffffff-ffff-ffff-ffff-ffffffffffff-__WRIT__",
         "0123456789abcdef0123456789abcdef__rlock__, ffffffffffffffffffffffffffffffff__lock__",
-        "added-, added-"
+        "_c_0123456789abcdef0123456789abcdef-lock-, _c_ffffffffffffffffffffffffffffffff-lock-",
+        "x-1234567890123456789-, x-fffffffffffffffffff-",
+        "n_, n_",
+        "guid-n_, guid-n_",
+        "read-, write-",
+        "Lock_, Lock_",
+        "'', ''"
     })
     void a_gate_stands_before_a_node_until_the_other_client_has_released(String prefix, String gatePrefix) {
         node.acquire("job", "java");
@@ -75,7 +86,7 @@ class LockGatesTest {
         String gate = "/job/" + gatePrefix + "0000000000";
 
         assertThat(own).isEqualTo("/job/" + prefix + "0000000001");
-        assertThat(client.data(gate)).isEqualTo("holdfast:java");
+        assertThat(client.data(gate)).isEqualTo("holdfast:hidden-38a0963a6364");
         assertThat(List.of(client.delete(gate), client.setData(gate, new byte[0])))
                 .containsOnly(NO_AUTH);
         client.watch(gate);
@@ -85,6 +96,75 @@ class LockGatesTest {
         assertThat(client.stat(own).getMzxid())
                 .isEqualTo(holder("job").token().value())
                 .isGreaterThan(before);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "web7.41213-lock-",
+                "a3f9c2-lock-",
+                "01ARZ3NDEKTSV4RRFFQ69G5FAV-",
+                "alpha-",
+                "c-",
+                "READ-",
+                "rlock-"
+            })
+    void a_name_for_which_no_gate_is_safe_is_refused_only_while_another_protocol_is_ahead(String prefix) {
+        node.acquire("job", "java");
+
+        assertThat(client.tryCreate("/job/" + prefix, EPHEMERAL_SEQUENTIAL)).isEqualTo(BAD_ARGUMENTS);
+        assertThat(client.multi(List.of(createOp("/job/" + prefix, EPHEMERAL_SEQUENTIAL))))
+                .containsExactly(BAD_ARGUMENTS);
+        assertThat(client.children("/job")).isEmpty();
+        assertThat(node.table.waiterCount()).isZero();
+
+        node.release("job", "java");
+        client.create("/job/" + prefix, EPHEMERAL_SEQUENTIAL);
+        client.create("/job/" + prefix, EPHEMERAL_SEQUENTIAL);
+        assertThat(client.children("/job")).hasSize(2);
+    }
+
+    @Test
+    void a_gate_is_also_the_first_by_czxid() {
+        node.acquire("job", "java");
+        String own = client.create("/job/lock-", EPHEMERAL_SEQUENTIAL);
+
+        assertThat(client.stat("/job/lock-0000000000").getCzxid())
+                .isLessThan(client.stat(own).getCzxid());
+    }
+
+    @Test
+    void the_tokens_of_locks_that_share_a_parent_grow() {
+        List<String> nodes = Stream.of("mail-", "bill-", "mail-", "bill-", "bill-")
+                .map(name -> client.create("/job/" + name, EPHEMERAL_SEQUENTIAL))
+                .toList();
+        client.delete(nodes.get(0));
+        assertThat(nodes.subList(1, 5).stream().map(it -> client.stat(it).getMzxid()))
+                .isSorted();
+        long first = client.stat(nodes.get(1)).getMzxid();
+        assertThat(node.table.checkToken(new LockName("job"), new FencingToken(first)))
+                .isInstanceOf(TokenStatus.Current.class);
+
+        client.delete(nodes.get(1));
+        long second = client.stat(nodes.get(3)).getMzxid();
+        client.delete(nodes.get(3));
+
+        assertThat(second)
+                .isGreaterThan(first)
+                .isLessThan(client.stat(nodes.get(4)).getMzxid());
+    }
+
+    @Test
+    void a_revocation_does_not_use_up_the_watch_of_the_next_waiter() {
+        String held = client.create("/job/latch-", EPHEMERAL_SEQUENTIAL);
+        WireClient next = WireClient.of(node);
+        next.create("/job/latch-", EPHEMERAL_SEQUENTIAL);
+        next.watch(held);
+
+        node.apply(new Command.Revoke(new LockName("job"), holder("job").token(), node.request(), 1, "test", "ops"));
+        node.pass(Duration.ofNanos(1));
+
+        assertThat(next.takeEvents()).containsExactly("NodeDeleted " + held);
     }
 
     @Test
@@ -163,13 +243,13 @@ class LockGatesTest {
     void the_lease_of_a_semaphore_mutex_excludes_other_clients_including_readers() {
         client.create("/job/leases", PERSISTENT);
         node.acquire("job", "reader", HoldTerms.SHARED);
-        client.create("/job/leases/a-lease-", EPHEMERAL_SEQUENTIAL);
+        client.create("/job/leases/lease-", EPHEMERAL_SEQUENTIAL);
         assertThat(client.children("/job/leases")).hasSize(2);
 
         node.release("job", "reader");
         node.acquire("job", "later", HoldTerms.SHARED);
 
-        assertThat(client.children("/job/leases")).containsExactly("a-lease-0000000001");
+        assertThat(client.children("/job/leases")).containsExactly("lease-0000000001");
         assertThat(holder("job").label()).isEqualTo("ZooKeeper client");
     }
 
@@ -219,8 +299,9 @@ class LockGatesTest {
 
         assertThat(node.holders("held")).hasSize(1);
         assertThat(node.holders("job")).isEmpty();
+        assertThat(client.takeEvents()).as("a gate to wait for").containsExactly("NodeCreated /busy");
+        node.release("busy", "java");
         assertThat(client.delete("/busy")).isEqualTo(NO_NODE);
-        assertThat(client.takeEvents()).isEmpty();
     }
 
     @Test

@@ -1,9 +1,14 @@
 package io.holdfast.zookeeper.server;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.image.Changes;
+import io.holdfast.core.image.Image;
+import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
@@ -32,7 +37,9 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
@@ -59,11 +66,16 @@ final class MemoryNode implements DoorContext {
     final KeeperConnections door;
     LockTable table = new LockTable(Limits.DEFAULT, List.of(TreeKeyspace.TYPE));
     boolean isStopped;
+
+    /** Whether a client needs no credentials although principals exist. */
+    boolean admitsAnybody;
+
     long heldBytes;
     int commands;
 
     private final EmbeddedChannel timer = new EmbeddedChannel();
     private final List<EmbeddedChannel> channels = new ArrayList<>(List.of(timer));
+    private final NavigableMap<ImageKey, Image> saved = new TreeMap<>();
     private long nowNanos;
     private long requests;
 
@@ -74,9 +86,17 @@ final class MemoryNode implements DoorContext {
     }
 
     MemoryNode() {
+        this(FeatureLevel.NEWEST);
+    }
+
+    MemoryNode(int featureLevel) {
+        this(featureLevel, new KeeperSettings(MAX_REQUEST_BYTES, Duration.ofSeconds(4), Duration.ofSeconds(40)));
+    }
+
+    MemoryNode(int featureLevel, KeeperSettings settings) {
         timer.freezeTime();
-        door = new KeeperConnections(this, MAX_REQUEST_BYTES, () -> nowNanos);
-        apply(new Command.RaiseFeatureLevel(FeatureLevel.ZOOKEEPER));
+        door = new KeeperConnections(this, settings, () -> nowNanos);
+        apply(new Command.RaiseFeatureLevel(featureLevel));
     }
 
     EmbeddedChannel connect() {
@@ -108,6 +128,13 @@ final class MemoryNode implements DoorContext {
         settle();
     }
 
+    /** Applies an entry with a later lease time, before any timer of this node is due. */
+    void applyAhead(Duration time) {
+        nowNanos += time.toNanos();
+        applyEntry(List.of(), null);
+        settle();
+    }
+
     void apply(Submitted submitted) {
         commands++;
         applyEntry(List.of(new Command.OnKeyspace("zookeeper", submitted.command)), submitted.reply);
@@ -126,6 +153,7 @@ final class MemoryNode implements DoorContext {
         if (receiver != null) {
             Outcome.KeyspaceReply reply =
                     (Outcome.KeyspaceReply) applied.outcomes().getFirst();
+            assertThat(reply.failure()).isEmpty();
             reply.messages().forEach(door::onMessage);
             receiver.complete(reply.reply());
         }
@@ -151,6 +179,11 @@ final class MemoryNode implements DoorContext {
         apply(new Command.Release(new LeaseOwner.OneShot(owner), new LockName(name), request(), Optional.empty()));
     }
 
+    void proclaim(String name, String owner, String value) {
+        apply(new Command.Proclaim(
+                new LeaseOwner.OneShot(owner), new LockName(name), request(), Optional.empty(), value));
+    }
+
     List<HoldView> holders(String name) {
         return table.lock(new LockName(name), 0).map(it -> it.holders()).orElse(List.of());
     }
@@ -163,6 +196,27 @@ final class MemoryNode implements DoorContext {
     LockTable copy() {
         return LockTable.restore(
                 Limits.DEFAULT, table.takeChanges().store(), table.images(), List.of(TreeKeyspace.TYPE));
+    }
+
+    /**
+     * Checks that the whole table can be restored from its images, and from the changes that these calls have saved.
+     * Continues with the latter. A test that uses this must not use {@link #copy}.
+     */
+    void reload() {
+        Changes changes = table.takeChanges();
+        changes.gone().forEach(saved::remove);
+        changes.present().forEach(image -> saved.put(image.key(), image));
+        saved.keySet().removeIf(key -> switch (key) {
+            case ImageKey.OfFinished it -> it.ordinal() < changes.firstFinished();
+            case ImageKey.OfEnded it -> it.ordinal() < changes.firstEnded();
+            case ImageKey.OfEvent it -> it.ordinal() < changes.firstEvent();
+            default -> false;
+        });
+        List<Object> expected = List.of(table.digest(), table.bytes());
+        for (Iterable<Image> images : List.of(table.images(), saved.values())) {
+            table = LockTable.restore(Limits.DEFAULT, changes.store(), images, List.of(TreeKeyspace.TYPE));
+            assertThat(List.<Object>of(table.digest(), table.bytes())).isEqualTo(expected);
+        }
     }
 
     @Override
@@ -239,7 +293,9 @@ final class MemoryNode implements DoorContext {
 
         @Override
         public Optional<DoorCaller> caller() {
-            return isOpen() ? Optional.of(ANYBODY) : Optional.ofNullable(principals.get(token));
+            return isOpen() || (admitsAnybody && token.isEmpty())
+                    ? Optional.of(ANYBODY)
+                    : Optional.ofNullable(principals.get(token));
         }
 
         @Override

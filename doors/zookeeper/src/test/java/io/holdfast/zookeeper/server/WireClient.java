@@ -82,7 +82,10 @@ final class WireClient {
 
     /** {@return a connection to a node in memory} */
     static Wire wire(MemoryNode node) {
-        EmbeddedChannel channel = node.connect();
+        return wire(node, node.connect());
+    }
+
+    static Wire wire(MemoryNode node, EmbeddedChannel channel) {
         ByteBuf received = Unpooled.buffer();
         return new Wire() {
             @Override
@@ -127,7 +130,7 @@ final class WireClient {
         return new WireClient(wire(node)).open(node);
     }
 
-    private WireClient open(MemoryNode node) {
+    WireClient open(MemoryNode node) {
         sendHandshake(0, new byte[16], 0);
         if (!node.principals.isEmpty()) {
             node.pass(SessionBatches.INTERVAL);
@@ -260,6 +263,15 @@ final class WireClient {
                 .getPath();
     }
 
+    /** {@return the path of the node} */
+    String create(String path, CreateMode mode, String data) {
+        return call(
+                        OpCode.create,
+                        new CreateRequest(path, data.getBytes(UTF_8), ZooDefs.Ids.OPEN_ACL_UNSAFE, mode.toFlag()))
+                .as(new CreateResponse())
+                .getPath();
+    }
+
     int tryCreate(String path, CreateMode mode) {
         return call(OpCode.create, creation(path, mode)).error;
     }
@@ -281,6 +293,10 @@ final class WireClient {
         return call(OpCode.exists, new ExistsRequest(path, false))
                 .as(new ExistsResponse())
                 .getStat();
+    }
+
+    boolean exists(String path) {
+        return call(OpCode.exists, new ExistsRequest(path, false)).error == 0;
     }
 
     /** Sets a watch, and returns whether the node exists. */

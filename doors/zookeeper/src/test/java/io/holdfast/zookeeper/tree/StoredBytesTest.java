@@ -69,7 +69,13 @@ class StoredBytesTest {
         assertThat(List.of(it.secret, it.timeoutMillis, it.caller, it.isAdmitted))
                 .isEqualTo(List.of("s", 2, "c", true));
         assertThat(List.of(
-                        it.renewedNanos, it.deadlineNanos, it.handshakes, it.connection, it.nextCommand, it.zxid, it.claims))
+                        it.renewedNanos,
+                        it.deadlineNanos,
+                        it.handshakes,
+                        it.connection,
+                        it.nextCommand,
+                        it.zxid,
+                        it.claims))
                 .containsExactly(3L, 4L, 5L, 6L, 7L, 8L, 9L);
         assertThat(it.encode()).isEqualTo(record.latin1());
     }
@@ -150,7 +156,8 @@ class StoredBytesTest {
                 it.messages().forEach(message -> lines.add("= message " + hex(message.latin1())));
             }
         }
-        applied.messages().forEach(it -> lines.add("= message " + hex(it.content().latin1())));
+        applied.messages()
+                .forEach(it -> lines.add("= message " + hex(it.content().latin1())));
         return lines;
     }
 }

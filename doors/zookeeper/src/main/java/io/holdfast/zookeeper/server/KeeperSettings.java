@@ -1,0 +1,34 @@
+package io.holdfast.zookeeper.server;
+
+import io.holdfast.door.DoorContext;
+import io.holdfast.door.DoorSetting;
+import java.time.Duration;
+import java.util.List;
+
+/** The configuration of the door. */
+record KeeperSettings(int maxRequestBytes, Duration minTimeout, Duration maxTimeout) {
+    private static final DoorSetting<Long> MAX_REQUEST_BYTES =
+            new DoorSetting.Size("max-request-bytes", "64KiB", "1KiB", "1MiB", """
+            Maximum size of a request or multi of a ZooKeeper client, and at most proposer.max-entry-bytes. Each one is
+            written to the disks of all members, so large ones delay the locks of all clients.""");
+
+    private static final DoorSetting<Duration> MIN_TIMEOUT =
+            new DoorSetting.Time("min-session-timeout", "4s", "2s", "1h", """
+            A ZooKeeper client that asks for a shorter session timeout gets this one, or the maximum if that is less.""");
+
+    private static final DoorSetting<Duration> MAX_TIMEOUT =
+            new DoorSetting.Time("max-session-timeout", "40s", "2s", "1h", """
+            A ZooKeeper client that asks for a longer session timeout gets this one. The locks of a client that has
+            crashed stay held for its timeout.""");
+
+    static final List<DoorSetting<?>> ALL = List.of(MAX_REQUEST_BYTES, MIN_TIMEOUT, MAX_TIMEOUT);
+
+    static KeeperSettings of(DoorContext node) {
+        return new KeeperSettings(node.get(MAX_REQUEST_BYTES).intValue(), node.get(MIN_TIMEOUT), node.get(MAX_TIMEOUT));
+    }
+
+    /** {@return the timeout of a new session whose client has asked for this one} */
+    int timeoutMillisFor(int askedMillis) {
+        return (int) Math.min(maxTimeout.toMillis(), Math.max(minTimeout.toMillis(), askedMillis));
+    }
+}

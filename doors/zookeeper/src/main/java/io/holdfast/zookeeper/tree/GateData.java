@@ -1,0 +1,51 @@
+package io.holdfast.zookeeper.tree;
+
+import io.holdfast.core.keyspace.KeyspaceQueues;
+import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
+import io.holdfast.core.model.LockName;
+import io.holdfast.door.GateValues;
+import io.holdfast.zookeeper.protocol.ZnodePaths;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shows the leader of a lock in its first gate, where recipes look for the address of the leader.
+ *
+ * <p>Some recipes recognize their own node by its data. A gate therefore shows only a pseudonym if the value of the
+ * leader is also the data of a contender.
+ */
+record GateData(ZnodeTree tree, TreeUpdate update, KeyspaceQueues queues) {
+    /** {@return the data of a gate that shows no value} */
+    static String pseudonym(Participant other) {
+        return ZnodePaths.toBytes(GateValues.of(new Participant(other.keyspace(), other.owner(), "")));
+    }
+
+    /**
+     * Brings the first gate of a lock up to date, if there is one.
+     *
+     * @param refused the data of a plain ephemeral node that could not be created; null if there is none
+     */
+    void showLeader(LockName lock, @Nullable String refused) {
+        Znode gate = update.hasClosedGates() ? tree.firstGate(lock) : null;
+        Participant leader = gate == null ? null : queues.leader(lock).orElse(null);
+        if (gate == null || leader == null) {
+            return;
+        }
+        String value = ZnodePaths.toBytes(GateValues.of(leader));
+        boolean isAmbiguous =
+                leader.keyspace().equals(TreeKeyspace.ID) || value.equals(refused) || tree.mayWaitWith(lock, value);
+        String data = isAmbiguous ? pseudonym(leader) : value;
+        Znode.Content old = gate.content();
+        if (data.equals(old.data())) {
+            return;
+        }
+        if (update.hasCreated(gate)) {
+            update.put(gate.with(new Znode.Content(data, old.version(), old.zxid(), old.time())));
+        } else if (!gate.isPlainGate()) {
+            update.setDataForStore(gate, data);
+        } else {
+            // In ZooKeeper a new leader has a new node, and many contenders react only to a deletion.
+            update.remove(gate);
+            var unused = update.add(gate.path(), Znode.Kind.GATE, 0, data, null, "");
+        }
+    }
+}
