@@ -46,6 +46,7 @@ final class KeyspaceHolds implements KeyspaceLocks {
     @Override
     public Optional<OtherOwner> otherOwner(LockName name) {
         leases.expireDue(name);
+        state.beforeUse(keyspace, name);
         Lock lock = state.lock(name);
         if (lock == null || hold(name) != null) {
             return Optional.empty();

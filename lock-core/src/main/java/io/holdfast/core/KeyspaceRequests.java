@@ -38,6 +38,7 @@ final class KeyspaceRequests implements KeyspaceQueues {
     /** Ends what is due first, so that all calls of one command see the same participants. */
     private @Nullable Lock current(LockName name) {
         leases.expireDue(name);
+        state.beforeUse(keyspace, name);
         return state.lock(name);
     }
 
@@ -79,6 +80,12 @@ final class KeyspaceRequests implements KeyspaceQueues {
     public boolean isOpenTo(LockName name, HoldMode mode) {
         Lock lock = current(name);
         return lock == null || (lock.capacity == 0 && lock.isOpenTo(mode));
+    }
+
+    @Override
+    public boolean isSemaphore(LockName name) {
+        Lock lock = state.lock(name);
+        return lock != null && lock.capacity != 0;
     }
 
     @Override

@@ -474,6 +474,18 @@ public final class LockTable {
         return deadlocks.graph(maxEdges);
     }
 
+    /**
+     * Returns the locks that two clients believe they hold, because of data from before an upgrade.
+     *
+     * @param max the maximum number of locks for each keyspace, ≥ 1
+     * @return the locks; usually none
+     */
+    public List<LockName> conflicts(int max) {
+        List<LockName> found = new ArrayList<>(0);
+        state.keyspaces.values().forEach(keyspace -> found.addAll(keyspace.conflicts(max)));
+        return found;
+    }
+
     /** {@return the ordinal of the next event} */
     public long nextEventOrdinal() {
         return state.events.nextOrdinal();

@@ -52,6 +52,9 @@ final class Requests {
         if (state.hasDue()) {
             namesOf(command).forEach(name -> leases.expireDue(name, command.owner()));
         }
+        if (command instanceof Command.Acquire || command instanceof Command.AcquireAll) {
+            namesOf(command).forEach(name -> state.beforeUse("", name));
+        }
         CommandContext context = CommandContext.of(session, state.lock(command.name()), command.owner());
         Optional<Outcome> answer = history.answerRetry(command, session);
         if (answer.isPresent()) {

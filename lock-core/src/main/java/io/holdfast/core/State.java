@@ -296,7 +296,11 @@ final class State {
         if (featureLevel < EVENTS_FROM && level >= EVENTS_FROM) {
             events.skipUpTo(appliedIndex, clockNanos);
         }
+        int before = featureLevel;
         featureLevel = Math.max(featureLevel, level);
+        if (featureLevel > before) {
+            keyspaces.values().forEach(keyspace -> keyspace.onLevelRaised(before, level));
+        }
         return featureLevel;
     }
 
@@ -321,6 +325,17 @@ final class State {
     void tellKeyspaces(String keyspace, LockChange change) {
         if (featureLevel >= FeatureLevel.LOCK_CHANGES) {
             lockChanges.add(keyspace, change);
+        }
+    }
+
+    /** Lets the other keyspaces request a lock first. The id is that of the keyspace that uses it, or empty. */
+    void beforeUse(String keyspace, LockName name) {
+        if (featureLevel >= FeatureLevel.CLOSED_GATES) {
+            keyspaces.forEach((id, other) -> {
+                if (!id.equals(keyspace)) {
+                    other.beforeOtherProtocol(name);
+                }
+            });
         }
     }
 

@@ -106,6 +106,23 @@ public interface HostedKeyspace {
     }
 
     /**
+     * Adapts the stored data to the rules of a higher feature level. Called once for each raise, after it.
+     *
+     * @param from the level before
+     * @param to the level now
+     */
+    default void onLevelRaised(int from, int to) {}
+
+    /**
+     * Lets this keyspace request a lock for data from before an upgrade, which the lock table does not know yet. Called
+     * before a client outside this keyspace acquires or looks at the lock, also during a command of another keyspace,
+     * from {@link io.holdfast.core.model.FeatureLevel#CLOSED_GATES} on. Must be quick if there is no such data.
+     *
+     * @param name the lock
+     */
+    default void beforeOtherProtocol(LockName name) {}
+
+    /**
      * Returns the locks that a client of this keyspace believes it holds, although the lock table has not granted them.
      * Only data from before an upgrade can cause this. Changes nothing, and takes little time.
      *

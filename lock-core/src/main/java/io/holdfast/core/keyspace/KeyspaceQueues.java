@@ -56,6 +56,14 @@ public interface KeyspaceQueues {
     boolean isOpenTo(LockName name, HoldMode mode);
 
     /**
+     * Tells whether a name is in use as a semaphore, so that it cannot be requested.
+     *
+     * @param name the lock
+     * @return whether it is
+     */
+    boolean isSemaphore(LockName name);
+
+    /**
      * Checks the limits of the store before a request, and that the name is no semaphore.
      *
      * @param name the lock

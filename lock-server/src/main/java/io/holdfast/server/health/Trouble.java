@@ -33,6 +33,8 @@ public record Trouble(Kind kind, String message) {
         HEAP_TOO_SMALL,
         /** The store has reached its memory limit, or soon will. */
         STORE_FULL,
+        /** A lock has a holder, and also an etcd key that was plain data before an upgrade. */
+        LOCK_CONFLICT,
         /** The certificate of the node has expired, or soon will. */
         CERTIFICATE_EXPIRES,
         /** Clients or other nodes refuse the certificate of the node. */

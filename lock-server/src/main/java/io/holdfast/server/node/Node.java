@@ -76,6 +76,7 @@ public final class Node implements AutoCloseable {
     private final DoorSecurity security;
     private final Optional<Trouble> openRaftPort;
     private final PeerTroubles peerTroubles;
+    private final LockConflicts conflicts = new LockConflicts();
     private final ExecutorService answerThread =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-answers", true));
     private final AnswerQueue answers = new AnswerQueue(answerThread);
@@ -377,6 +378,7 @@ public final class Node implements AutoCloseable {
                         security.certificates().map(NodeCertificates::expires),
                         Stream.of(
                                         cluster.memory().troubles(StoreMemory.heapMib()).stream(),
+                                        conflicts.trouble().stream(),
                                         encryptionProblems().stream(),
                                         peerTroubles.list(started.wrongPeers(), view).stream(),
                                         doorPorts.stream().flatMap(it -> it.notifier().trouble().stream()))
@@ -401,6 +403,7 @@ public final class Node implements AutoCloseable {
         peerTroubles.reloadIfChanged();
         levels.poll();
         warnOfHeap();
+        conflicts.update(cluster.conflicts());
         cluster.freshness().poll();
         security.access().recheckStreams();
         watchers.outOfTouch(

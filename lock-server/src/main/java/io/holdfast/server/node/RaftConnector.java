@@ -2,6 +2,7 @@ package io.holdfast.server.node;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Applied;
+import io.holdfast.core.model.LockName;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.config.ConfigKeys;
@@ -59,6 +60,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     private volatile @Nullable Proposer proposer;
     private volatile boolean isStopping;
     private volatile StoreMemory memory = StoreMemory.EMPTY;
+    private volatile List<LockName> conflicts = List.of();
     // Only for the thread that applies entries.
     private boolean deliversAnswers;
 
@@ -128,6 +130,11 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     /** {@return the memory of the store after the last applied entry} */
     StoreMemory memory() {
         return memory;
+    }
+
+    /** {@return the locks with two holders after the last applied entry} */
+    List<LockName> conflicts() {
+        return conflicts;
     }
 
     Freshness freshness() {
@@ -228,6 +235,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         }
         metrics.replica().count(applied, table);
         memory = StoreMemory.of(table);
+        conflicts = LockConflicts.of(table);
     }
 
     @Override
@@ -242,6 +250,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     public void onReplaced(LockTable table) {
         Objects.requireNonNull(proposer).onReplaced(table);
         memory = StoreMemory.of(table);
+        conflicts = LockConflicts.of(table);
         metrics.replica().update(table);
         watchers.onReplaced(table);
         doors.forEach(door -> door.notifier().onReplaced());

@@ -1,5 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.holdfast.core.command.Outcome;
@@ -10,6 +11,7 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.keyspace.OverBudgetException;
+import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LeaseOwner;
@@ -81,6 +83,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
     private final EtcdState state;
     private final KeyspaceLocks locks;
     private final LockKeys lockKeys;
+    private final DormantKeys dormantKeys;
 
     /** The revision in the last message. No part of the state, because nothing but messages depends on it. */
     private long announced;
@@ -89,6 +92,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
         this.state = state;
         this.locks = locks;
         this.lockKeys = new LockKeys(state, locks);
+        this.dormantKeys = new DormantKeys(state, locks, lockKeys);
         this.announced = state.revisions().getCurrent();
     }
 
@@ -128,9 +132,13 @@ public final class EtcdKeyspace implements HostedKeyspace {
         }
         // Clients take this for the create revision of their key. Gates that the commit deletes get a later one.
         long revision = request.writes().currentRevision();
+        List<String> renewed = command.hasKeepAlive() && lockKeys.isClosed()
+                ? dormantKeys.ofRenewal(command.getKeepAlive().getID(), request.budget())
+                : List.of();
         lockKeys.commit(request.writes(), request.sender().principal(), false);
+        renewed.forEach(key -> dormantKeys.convert(key, false));
         if (response instanceof Turn turn) {
-            response = QueuedCalls.withToken(state, turn);
+            response = new QueuedCalls(request, lockKeys).withToken(turn);
         }
         return EtcdReply.newBuilder()
                 .setRevision(revision)
@@ -249,6 +257,31 @@ public final class EtcdKeyspace implements HostedKeyspace {
     @Override
     public void onLockChange(long leaseTimeNanos, LockChange change) {
         lockKeys.onLockChange(change);
+    }
+
+    @Override
+    public void onLevelRaised(int from, int to) {
+        if (from < FeatureLevel.CLOSED_GATES && to >= FeatureLevel.CLOSED_GATES) {
+            lockKeys.gates().hideOwners();
+            dormantKeys.onUpgrade();
+        }
+    }
+
+    @Override
+    public void beforeOtherProtocol(LockName name) {
+        dormantKeys.beforeOtherProtocol(name);
+    }
+
+    @Override
+    public List<LockName> conflicts(int max) {
+        return dormantKeys.conflicts(max);
+    }
+
+    @Override
+    public Bytes valueOf(LockName name, LeaseOwner.OneShot owner) {
+        StoredKeyValue stored = state.key(LockKeyNames.keyOf(name, owner));
+        ByteString value = stored == null ? ByteString.EMPTY : stored.getKv().getValue();
+        return new Bytes(value.size() <= Bounds.MAX_VALUE_BYTES ? KeyRange.text(value) : "");
     }
 
     @Override

@@ -43,6 +43,14 @@ record EtcdRequest(EtcdState state, KeyWrites writes, KeyPermissions sender, Bud
         }
     }
 
+    /** The same for a key that exists. A key from a plain put stays usable for the owner of its lease. */
+    void requireChange(String key, StoredKeyValue stored) {
+        LeaseRecord lease = stored.getIsUntested() ? state.lease(stored.getKv().getLease()) : null;
+        if (lease == null || !sender.owns(lease)) {
+            requireWriteOfLock(key, stored.getRole());
+        }
+    }
+
     /** Refuses to attach a key to a lease of another client. Reads the other keys only if the lease has no owner. */
     void requireAttach(LeaseRecord lease) {
         if (lease.getOwner().isEmpty() || !sender.owns(lease)) {
@@ -59,7 +67,9 @@ record EtcdRequest(EtcdState state, KeyWrites writes, KeyPermissions sender, Bud
         sender.require(sender.owns(lease));
         for (String key : state.keysOf(lease.getId())) {
             budget.chargeWork(4);
-            sender.requireWrite(LockKeyNames.lockOf(key, state.existing(key).getRole()));
+            StoredKeyValue stored = state.existing(key);
+            // An upgrade can make a key a request for a lock, and must not end its renewals by that.
+            sender.requireWrite(stored.getIsUntested() ? key : LockKeyNames.lockOf(key, stored.getRole()));
         }
     }
 }

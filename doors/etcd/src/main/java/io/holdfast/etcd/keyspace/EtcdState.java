@@ -55,12 +55,19 @@ final class EtcdState {
 
     private final NavigableSet<LeaseRecord> byDeadline = new TreeSet<>(
             Comparator.comparingLong(LeaseRecord::getDeadlineNanos).thenComparingLong(LeaseRecord::getId));
-    private final SortedMap<Long, SortedSet<String>> keysByLease = new TreeMap<>();
+    private final SortedMap<Long, NavigableSet<String>> keysByLease = new TreeMap<>();
 
-    /** The queue keys and queue gates of each lock, by their create revisions. */
-    private final SortedMap<String, NavigableMap<Long, String>> queues = new TreeMap<>();
+    /** The queue keys and queue gates of each lock. */
+    private final SortedMap<String, NavigableSet<Place>> queues = new TreeMap<>();
 
-    private int gateCount;
+    private final SortedMap<String, NavigableSet<Place>> queueGates = new TreeMap<>();
+    private final SortedSet<String> gates = new TreeSet<>();
+
+    /** The {@linkplain DormantKeys dormant keys} of each lock. */
+    private final NavigableMap<String, NavigableSet<String>> dormant = new TreeMap<>();
+
+    private final SortedSet<String> inConflict = new TreeSet<>();
+
     private long bytes;
     private long historyBytes;
 
@@ -100,34 +107,94 @@ final class EtcdState {
                 * (KEY_BYTES
                         + 5L * key.length()
                         + 2L * stored.getKv().getValue().size());
-        gateCount += LockKeyNames.isGate(stored) ? sign : 0;
         long lease = stored.getKv().getLease();
         if (lease != 0) {
-            SortedSet<String> attached = keysByLease.computeIfAbsent(lease, it -> new TreeSet<>());
-            if (isAdded) {
-                attached.add(key);
-            } else if (attached.remove(key) && attached.isEmpty()) {
-                keysByLease.remove(lease);
-            }
+            index(keysByLease, lease, key, isAdded);
         }
-        if (stored.getRole() == Role.QUEUE_KEY || stored.getRole() == Role.QUEUE_GATE) {
-            String lock = LockKeyNames.lockOf(key, stored.getRole());
-            NavigableMap<Long, String> queue = queues.computeIfAbsent(lock, it -> new TreeMap<>());
-            if (isAdded) {
-                queue.put(stored.getKv().getCreateRevision(), key);
-            } else if (queue.remove(stored.getKv().getCreateRevision(), key) && queue.isEmpty()) {
-                queues.remove(lock);
-            }
+        Role role = stored.getRole();
+        if (role == Role.QUEUE_KEY || role == Role.QUEUE_GATE) {
+            index(
+                    queues,
+                    LockKeyNames.lockOf(key, role),
+                    new Place(stored.getKv().getCreateRevision(), key),
+                    isAdded);
+        }
+        if (role == Role.QUEUE_GATE) {
+            index(
+                    queueGates,
+                    LockKeyNames.lockOf(key, role),
+                    new Place(stored.getKv().getCreateRevision(), key),
+                    isAdded);
+        }
+        Role dormantRole = role == Role.DATA ? LockKeyNames.roleOf(key, lease) : Role.DATA;
+        if (dormantRole != Role.DATA) {
+            index(dormant, LockKeyNames.lockOf(key, dormantRole), key, isAdded);
+        }
+        if (LockKeyNames.isGate(stored)) {
+            var unused = isAdded ? gates.add(key) : gates.remove(key);
+        }
+        if (stored.getIsInConflict()) {
+            var unused = isAdded ? inConflict.add(key) : inConflict.remove(key);
         }
     }
 
-    /** {@return the queue keys and queue gates of a lock, by their create revisions} Invalid after a change. */
-    NavigableMap<Long, String> queue(String lock) {
-        return queues.getOrDefault(lock, Collections.emptyNavigableMap());
+    private static <K, V> void index(SortedMap<K, NavigableSet<V>> index, K group, V element, boolean isAdded) {
+        NavigableSet<V> elements = index.computeIfAbsent(group, it -> new TreeSet<>());
+        if (isAdded) {
+            elements.add(element);
+        } else if (elements.remove(element) && elements.isEmpty()) {
+            index.remove(group);
+        }
+    }
+
+    /** The place of a key in a queue. The keys that one txn creates have the same revision. */
+    record Place(long createRevision, String key) implements Comparable<Place> {
+        static Place of(StoredKeyValue stored) {
+            return new Place(
+                    stored.getKv().getCreateRevision(),
+                    KeyRange.text(stored.getKv().getKey()));
+        }
+
+        @Override
+        public int compareTo(Place other) {
+            int order = Long.compare(createRevision, other.createRevision);
+            return order != 0 ? order : key.compareTo(other.key);
+        }
+    }
+
+    /** {@return the queue keys and queue gates of a lock, the oldest first} Invalid after a change. */
+    NavigableSet<Place> queue(String lock) {
+        return queues.getOrDefault(lock, Collections.emptyNavigableSet());
+    }
+
+    /** {@return the same without the queue keys} */
+    NavigableSet<Place> gates(String lock) {
+        return queueGates.getOrDefault(lock, Collections.emptyNavigableSet());
+    }
+
+    boolean endsWithGate(String lock) {
+        return !gates(lock).isEmpty() && gates(lock).last().equals(queue(lock).last());
     }
 
     boolean hasGates() {
-        return gateCount > 0;
+        return !gates.isEmpty();
+    }
+
+    /** {@return a copy of the keys of all gates} */
+    List<String> allGates() {
+        return List.copyOf(gates);
+    }
+
+    SortedSet<String> dormantLocks() {
+        return dormant.navigableKeySet();
+    }
+
+    SortedSet<String> dormantKeys(String lock) {
+        return dormant.getOrDefault(lock, Collections.emptyNavigableSet());
+    }
+
+    SortedSet<String> keysInConflict() {
+        return inConflict;
     }
 
     // ---- leases
@@ -148,7 +215,7 @@ final class EtcdState {
     }
 
     SortedSet<String> keysOf(long lease) {
-        return keysByLease.getOrDefault(lease, Collections.emptySortedSet());
+        return keysByLease.getOrDefault(lease, Collections.emptyNavigableSet());
     }
 
     /** Stores a lease, or deletes it if {@code after} is null. Returns its previous state. */

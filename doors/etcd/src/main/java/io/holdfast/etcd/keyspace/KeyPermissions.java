@@ -49,7 +49,11 @@ final class KeyPermissions {
     }
 
     void requireWrite(String key) {
-        require(canDoAll || covers(writable, KeyRange.only(key)));
+        require(canWrite(key));
+    }
+
+    boolean canWrite(String key) {
+        return canDoAll || covers(writable, KeyRange.only(key));
     }
 
     void requireWriteSomewhere() {

@@ -11,16 +11,11 @@ import io.holdfast.etcd.v1.RequestOp;
 import io.holdfast.etcd.v1.ResponseHeader;
 import io.holdfast.etcd.v1.ResponseOp;
 import io.holdfast.etcd.v1.StoredKeyValue;
-import io.holdfast.etcd.v1.StoredKeyValue.Role;
 import io.holdfast.etcd.v1.TxnRequest;
 import io.holdfast.etcd.v1.TxnResponse;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
 
 /** Executes one txn. A single range, put or delete is a txn with one operation. */
 final class KeyTxn {
@@ -30,21 +25,17 @@ final class KeyTxn {
     private static final int BYTES_PER_RESPONSE = 32;
 
     private final EtcdRequest request;
-    private final LockKeys lockKeys;
+    private final NewLockKeys newLockKeys;
     private final KeyReads reads;
 
     // What the comparisons select. As in etcd, all of them see the keys before the txn, also those of nested txns.
     private final List<Boolean> branches = new ArrayList<>();
+    private final List<Compare> comparisons = new ArrayList<>();
     private final List<RequestOp> operations = new ArrayList<>();
-
-    /** The keys for which a comparison asks whether they exist. */
-    private final SortedSet<String> tested = new TreeSet<>();
-
-    private final SortedMap<String, Role> newLockKeys = new TreeMap<>();
 
     KeyTxn(EtcdRequest request, LockKeys lockKeys) {
         this.request = request;
-        this.lockKeys = lockKeys;
+        this.newLockKeys = lockKeys.isClosed() ? new LeasedKeys(request, lockKeys) : new TestedKeys(request, lockKeys);
         this.reads = new KeyReads(request);
     }
 
@@ -57,22 +48,19 @@ final class KeyTxn {
         do {
             branches.clear();
             operations.clear();
-            tested.clear();
+            comparisons.clear();
             select(txn);
-            findNewLockKeys();
-        } while (gateSingleKeys());
+        } while (newLockKeys.createGates(comparisons, operations));
         operations.stream().filter(RequestOp::hasRequestPut).forEach(it -> check(it.getRequestPut()));
         operations.forEach(it -> reads.checkRevision(it.getRequestRange()));
-        prepareLockKeys();
+        newLockKeys.check();
         return execute(txn, branches.iterator()).build();
     }
 
     private void select(TxnRequest txn) {
         for (Compare compare : txn.getCompareList()) {
             request.budget().chargeScan(64 + compare.getKey().size());
-            if (isTestOfExistence(compare)) {
-                tested.add(KeyRange.text(compare.getKey()));
-            }
+            comparisons.add(compare);
         }
         boolean succeeds = txn.getCompareList().stream().allMatch(reads::isTrue);
         branches.add(succeeds);
@@ -84,60 +72,6 @@ final class KeyTxn {
                 operations.add(operation);
             }
         }
-    }
-
-    /** A comparison of a revision or the version with 0, or "less than 1". */
-    private static boolean isTestOfExistence(Compare compare) {
-        long operand = switch (compare.getTarget()) {
-            case CREATE -> compare.getCreateRevision();
-            case MOD -> compare.getModRevision();
-            case VERSION -> compare.getVersion();
-            default -> -1;
-        };
-        return compare.getRangeEnd().isEmpty() && operand == (compare.getResult() == Compare.Result.LESS ? 1 : 0);
-    }
-
-    private void findNewLockKeys() {
-        newLockKeys.clear();
-        for (RequestOp operation : operations) {
-            PutRequest put = operation.getRequestPut();
-            String key = KeyRange.text(put.getKey());
-            if (put.getLease() != 0 && tested.contains(key) && request.find(key) == null) {
-                Role role = LockKeyNames.roleOfNew(key, put.getLease());
-                if (role != Role.DATA) {
-                    newLockKeys.put(key, role);
-                }
-            }
-        }
-    }
-
-    /** Returns whether it has created a gate, so that the comparisons can now select other operations. */
-    private boolean gateSingleKeys() {
-        boolean hasCreated = false;
-        for (String key : newLockKeys.keySet()) {
-            request.budget().chargeWork(2 * EtcdRequest.WORK_PER_WRITE);
-            hasCreated |= newLockKeys.get(key) == Role.SINGLE_KEY
-                    && lockKeys.gateSingleKey(key, request.writes(), request.sender());
-        }
-        return hasCreated;
-    }
-
-    private void prepareLockKeys() {
-        SortedSet<String> locks = new TreeSet<>();
-        newLockKeys.forEach((key, role) -> {
-            request.requireWriteOfLock(key, role);
-            if (!locks.add(LockKeyNames.lockOf(key, role))) {
-                throw EtcdError.own(
-                                EtcdCode.INVALID_ARGUMENT,
-                                "the txn creates two keys for the lock " + LockKeyNames.lockName(key, role)
-                                        + "; use one txn for each")
-                        .exception();
-            }
-            lockKeys.checkLimits(key, role, request.sender());
-            if (role == Role.QUEUE_KEY) {
-                lockKeys.gateQueueKey(key, request.writes(), request.sender());
-            }
-        });
     }
 
     private void check(PutRequest put) {
@@ -185,7 +119,7 @@ final class KeyTxn {
         StoredKeyValue before = request.find(key);
         request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);
         PutResponse.Builder response = PutResponse.newBuilder();
-        StoredKeyValue.Builder after = before == null ? created(key, put) : before.toBuilder();
+        StoredKeyValue.Builder after = before == null ? created(put) : before.toBuilder();
         if (before != null) {
             if (LockKeyNames.isGate(before)) {
                 throw EtcdError.own(
@@ -195,7 +129,7 @@ final class KeyTxn {
                                         + " and cannot be changed; it is deleted when they are done")
                         .exception();
             }
-            request.requireWriteOfLock(key, before.getRole());
+            request.requireChange(key, before);
             if (put.getPrevKv()) {
                 response.setPrevKv(reads.output(before.getKv()));
             }
@@ -208,7 +142,8 @@ final class KeyTxn {
         if (!put.getIgnoreLease()) {
             kv.setLease(put.getLease());
         }
-        request.writes().write(key, after.setKv(kv).build());
+        newLockKeys.assignRole(key, before, after.setKv(kv));
+        request.writes().write(key, after.build());
         if (request.state().keysOf(put.getLease()).size() > MAX_KEYS_PER_LEASE) {
             throw EtcdError.limitReached("a lease can have at most " + MAX_KEYS_PER_LEASE + " keys")
                     .exception();
@@ -216,14 +151,11 @@ final class KeyTxn {
         return response;
     }
 
-    private StoredKeyValue.Builder created(String key, PutRequest put) {
+    private StoredKeyValue.Builder created(PutRequest put) {
         if (put.getIgnoreValue() || put.getIgnoreLease()) {
             throw EtcdError.KEY_NOT_FOUND.exception(); // the txn has deleted it
         }
-        Role role = newLockKeys.getOrDefault(key, Role.DATA);
         return StoredKeyValue.newBuilder()
-                .setRole(role)
-                .setOwner(role == Role.DATA ? "" : LockKeyNames.owner(key, role, put.getLease()))
                 .setKv(KeyValue.newBuilder()
                         .setKey(put.getKey())
                         .setCreateRevision(request.writes().openRevision()));
@@ -236,7 +168,7 @@ final class KeyTxn {
             request.chargeSearch(key);
             StoredKeyValue stored = request.state().existing(key);
             if (!LockKeyNames.isGate(stored)) {
-                request.requireWriteOfLock(key, stored.getRole());
+                request.requireChange(key, stored);
                 request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);
                 request.writes().write(key, null);
                 response.setDeleted(response.getDeleted() + 1);

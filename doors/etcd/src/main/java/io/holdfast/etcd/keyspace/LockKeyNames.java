@@ -3,25 +3,60 @@ package io.holdfast.etcd.keyspace;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.etcd.v1.StoredKeyValue;
 import io.holdfast.etcd.v1.StoredKeyValue.Role;
-import java.util.Optional;
+import java.util.Locale;
 
 /** Translates between keys, and the names of locks and owners in the lock table. */
 final class LockKeyNames {
-    /** The last segment of the queue key follows. */
+    /** Prefix of the owner of a queue key. The last segment of the key follows. */
     private static final String QUEUE_OWNER = "etcd:";
 
-    /** The lease with which the single key was created follows. */
+    /** Prefix of the owner of a single key. Its lease follows. */
     private static final String SINGLE_OWNER = "etcd-key:";
+
+    /** A longer segment is no lease, so that the name of an owner stays short. */
+    private static final int MAX_LEASE_CHARS = 32;
 
     private LockKeyNames() {}
 
-    /** {@return what a key becomes if a txn creates it with a lease, on the condition that it is missing} */
-    static Role roleOfNew(String key, long lease) {
+    /** {@return what a key with a lease is; {@code DATA} if the lease is 0} */
+    static Role roleOf(String key, long lease) {
+        if (lease == 0 || key.length() > Bounds.MAX_NAME_BYTES + 1 + MAX_LEASE_CHARS) {
+            return Role.DATA;
+        }
+        int slash = key.lastIndexOf('/');
+        if (slash >= 0 && isNumber(key.substring(slash + 1), lease) && isLockName(key.substring(0, slash))) {
+            return Role.QUEUE_KEY;
+        }
+        return isLockName(key) ? Role.SINGLE_KEY : Role.DATA;
+    }
+
+    /** Accepts decimal and hex, with or without a sign, {@code 0x}, leading zeros and capital letters. */
+    private static boolean isNumber(String text, long number) {
+        if (text.length() > MAX_LEASE_CHARS) {
+            return false;
+        }
+        String sign = text.startsWith("-") ? "-" : "";
+        String digits = text.substring(sign.length()).toLowerCase(Locale.ROOT);
+        boolean isHex = digits.startsWith("0x");
+        int start = isHex ? 2 : 0;
+        while (digits.startsWith("0", start)) {
+            start++;
+        }
+        String plain = sign + digits.substring(start);
+        return plain.equals(hex(number))
+                || plain.equals(Long.toHexString(number))
+                || (!isHex && (plain.equals(Long.toString(number)) || plain.equals(Long.toUnsignedString(number))));
+    }
+
+    /** {@return the same by the rule of feature levels 7 and 8} */
+    static Role roleByExactSpelling(String key, long lease) {
         int slash = key.lastIndexOf('/');
         String segment = key.substring(slash + 1);
         boolean isQueueKey = slash >= 0
@@ -29,7 +64,7 @@ final class LockKeyNames {
                         || segment.equals(Long.toHexString(lease))
                         || segment.equals(Long.toString(lease)));
         Role role = isQueueKey ? Role.QUEUE_KEY : Role.SINGLE_KEY;
-        return lockName(lockOf(key, role)).isPresent() ? role : Role.DATA;
+        return isLockName(lockOf(key, role)) ? role : Role.DATA;
     }
 
     /** {@return the key of the Lock and Election services, which is also that of the Go client} */
@@ -47,18 +82,18 @@ final class LockKeyNames {
         return role == Role.QUEUE_KEY || role == Role.QUEUE_GATE ? key.substring(0, key.lastIndexOf('/')) : key;
     }
 
-    /** {@return the lock with the same bytes; empty if they are no valid name} */
-    static Optional<LockName> lockName(String lock) {
-        String name = new String(lock.getBytes(ISO_8859_1), UTF_8);
-        // Invalid UTF-8 is replaced, so the bytes differ.
-        return Bounds.name(name).isEmpty() && bytesOf(name).equals(lock)
-                ? Optional.of(new LockName(name))
-                : Optional.empty();
+    private static boolean isLockName(String lock) {
+        return new Bytes(lock).toText().filter(it -> Bounds.name(it).isEmpty()).isPresent();
+    }
+
+    /** {@return the lock with these bytes, which must be a valid name} */
+    static LockName nameOf(String lock) {
+        return new LockName(new String(lock.getBytes(ISO_8859_1), UTF_8));
     }
 
     /** {@return the lock of a lock key or gate} */
     static LockName lockName(String key, Role role) {
-        return new LockName(new String(lockOf(key, role).getBytes(ISO_8859_1), UTF_8));
+        return nameOf(lockOf(key, role));
     }
 
     /** {@return the UTF-8 of a text, with one byte in each character} */
@@ -79,7 +114,17 @@ final class LockKeyNames {
         return isQueueOwner(owner) ? lock + "/" + owner.id().substring(QUEUE_OWNER.length()) : lock;
     }
 
-    static boolean isQueueOwner(LeaseOwner owner) {
+    /** {@return whether a participant of a lock is a key of this keyspace} */
+    static boolean isKey(Participant participant) {
+        return participant.keyspace().equals(EtcdKeyspace.ID);
+    }
+
+    static boolean isQueueKey(Participant participant) {
+        return isKey(participant)
+                && participant.owner().filter(LockKeyNames::isQueueOwner).isPresent();
+    }
+
+    private static boolean isQueueOwner(LeaseOwner owner) {
         return owner instanceof LeaseOwner.OneShot it && it.id().startsWith(QUEUE_OWNER);
     }
 

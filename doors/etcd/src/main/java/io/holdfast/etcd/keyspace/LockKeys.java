@@ -1,33 +1,33 @@
 package io.holdfast.etcd.keyspace;
 
-import com.google.protobuf.ByteString;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.keyspace.LockChange;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
-import io.holdfast.door.OwnerPseudonyms;
+import io.holdfast.etcd.keyspace.EtcdState.Place;
 import io.holdfast.etcd.keyspace.KeyWrites.Write;
-import io.holdfast.etcd.v1.KeyValue;
 import io.holdfast.etcd.v1.StoredKeyValue;
 import io.holdfast.etcd.v1.StoredKeyValue.Role;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the keys and the lock table in agreement. Each lock key is a request in the table. An etcd client decides by
- * itself whether it holds a lock, so <em>gates</em> show it the clients of other protocols:
+ * Keeps the keys and the lock table in agreement. Each lock key is a request in the table until it is deleted, so no
+ * later client of another protocol gets the lock before that. An etcd client decides by itself whether it holds a lock,
+ * so <em>gates</em> show it the earlier ones:
  *
  * <ul>
- *   <li>A queue key has no older queue key or gate exactly when the table has granted it.
- *   <li>A single key exists only while the table has granted it. If the lock is in use, a gate takes its name.
+ *   <li>A queue key has an older gate as long as another protocol is ahead of it.
+ *   <li>A single key exists only if no other protocol is ahead of it. Otherwise a gate takes its name.
  * </ul>
  */
 final class LockKeys {
@@ -35,37 +35,31 @@ final class LockKeys {
 
     private final EtcdState state;
     private final KeyspaceLocks locks;
+    private final KeyGates gates;
 
     LockKeys(EtcdState state, KeyspaceLocks locks) {
         this.state = state;
         this.locks = locks;
+        this.gates = new KeyGates(state, locks);
+    }
+
+    KeyGates gates() {
+        return gates;
+    }
+
+    /** {@return whether each key with a lease is a request} */
+    boolean isClosed() {
+        return locks.featureLevel() >= FeatureLevel.CLOSED_GATES;
     }
 
     // ---- before a txn creates a lock key
 
-    /** Creates a gate in place of a single key if its lock is in use. Returns whether it has. */
-    boolean gateSingleKey(String key, KeyWrites writes, KeyPermissions sender) {
-        LockName name = LockKeyNames.lockName(key, Role.SINGLE_KEY);
-        if (locks.queues().isOpenTo(name, HoldMode.EXCLUSIVE)) {
-            return false;
-        }
-        createGate(key, Role.SINGLE_GATE, name, writes, sender);
-        return true;
+    boolean isFree(String lock) {
+        return locks.queues().isOpenTo(LockKeyNames.nameOf(lock), HoldMode.EXCLUSIVE);
     }
 
-    /** Creates a gate if anything but a queue key is directly ahead of a new queue key, and no gate stands for it. */
-    void gateQueueKey(String key, KeyWrites writes, KeyPermissions sender) {
-        LockName name = LockKeyNames.lockName(key, Role.QUEUE_KEY);
-        String lock = LockKeyNames.lockOf(key, Role.QUEUE_KEY);
-        if (directlyAhead(name).filter(it -> !isQueueKey(it)).isEmpty()
-                || isGate(state.queue(lock).lastEntry())) {
-            return;
-        }
-        // A client can have created a key with the name of the gate.
-        while (state.key(lock + "/holdfast-" + writes.openRevision()) != null) {
-            writes.endRevision();
-        }
-        createGate(lock + "/holdfast-" + writes.openRevision(), Role.QUEUE_GATE, name, writes, sender);
+    Iterable<Participant> ahead(LockName name) {
+        return locks.queues().ahead(name);
     }
 
     /** Refuses a new lock key if the store is at a limit. */
@@ -78,109 +72,117 @@ final class LockKeys {
                 });
     }
 
-    private Optional<Participant> directlyAhead(LockName name) {
-        Iterator<Participant> ahead = locks.queues().ahead(name).iterator();
-        return ahead.hasNext() ? Optional.of(ahead.next()) : Optional.empty();
-    }
-
-    private static boolean isQueueKey(Participant other) {
-        return other.keyspace().equals(EtcdKeyspace.ID)
-                && other.owner().filter(LockKeyNames::isQueueOwner).isPresent();
-    }
-
-    private boolean isGate(Map.@Nullable Entry<Long, String> inQueue) {
-        return inQueue != null && state.existing(inQueue.getValue()).getRole() == Role.QUEUE_GATE;
-    }
-
-    /** A gate has a revision of its own, because a client holds a lock if no key has a <em>lower</em> one. */
-    private void createGate(String key, Role role, LockName name, KeyWrites writes, KeyPermissions sender) {
-        String other = locks.otherOwner(name)
-                .map(KeyspaceLocks.OtherOwner::owner)
-                .orElseGet(() -> directlyAhead(name).flatMap(Participant::owner))
-                .map(owner -> sender.name().isEmpty() ? owner.toString() : OwnerPseudonyms.of(owner))
-                .orElse("lock-delay");
-        KeyValue.Builder gate = KeyValue.newBuilder()
-                .setKey(KeyRange.bytes(key))
-                .setValue(ByteString.copyFromUtf8("holdfast:" + other))
-                .setCreateRevision(writes.openRevision())
-                .setModRevision(writes.openRevision())
-                .setVersion(1);
-        writes.write(key, StoredKeyValue.newBuilder().setKv(gate).setRole(role).build());
-        writes.endRevision();
-    }
-
     // ---- after the writes
 
     /**
-     * Makes writes final, and tells the lock table about the lock keys that they have created and deleted.
+     * Makes writes final, and tells the lock table about the lock keys that they have created, changed and deleted.
      *
      * @param principal the principal for whose limit new lock keys count
      * @param isExpired whether the keys were deleted because their leases have expired
      */
     void commit(KeyWrites writes, String principal, boolean isExpired) {
         writes.publish();
-        KeyWrites gates = new KeyWrites(state, locks);
-        List<StoredKeyValue> ended = new ArrayList<>();
+        KeyWrites ofGates = new KeyWrites(state, locks);
+        SortedMap<String, StoredKeyValue> ended = new TreeMap<>();
+        List<StoredKeyValue> endedInOrder = new ArrayList<>();
+        List<Write> recreated = new ArrayList<>();
         for (Write write : writes.all()) {
             StoredKeyValue before = write.before();
-            if (before != null && write.after() == null && LockKeyNames.isRequest(before)) {
-                ended.add(before);
-            } else if (before == null) {
-                request(write, principal, gates);
+            if (before == null || !LockKeyNames.isRequest(before)) {
+                if (ended.containsKey(write.key())) {
+                    recreated.add(write);
+                } else if (write.after() != null) {
+                    request(write.key(), principal, new FencingToken(write.revision()), ofGates);
+                }
+            } else if (write.after() == null) {
+                ended.put(write.key(), before);
+                endedInOrder.add(before);
+            } else if (isClosed()) {
+                changed(write, before, principal, ofGates);
             }
         }
         // The youngest first, so that no key that has ended is granted.
-        ended.sort(Comparator.comparingLong(it -> -it.getKv().getCreateRevision()));
-        for (StoredKeyValue stored : ended) {
-            String key = KeyRange.text(stored.getKv().getKey());
-            locks.queues()
-                    .withdraw(
-                            LockKeyNames.lockName(key, stored.getRole()),
-                            new LeaseOwner.OneShot(stored.getOwner()),
-                            isExpired);
-            if (stored.getRole() == Role.QUEUE_KEY) {
-                mergeGates(
-                        LockKeyNames.lockOf(key, Role.QUEUE_KEY), stored.getKv().getCreateRevision(), gates);
-            }
+        endedInOrder.sort(Comparator.comparingLong(it -> -it.getKv().getCreateRevision()));
+        endedInOrder.forEach(stored -> withdraw(stored, isExpired, ofGates));
+        for (Write write : recreated) {
+            boolean isNewest = write.revision() == locks.lastToken();
+            request(write.key(), principal, isNewest ? new FencingToken(write.revision()) : null, ofGates);
         }
-        gates.publish();
+        ofGates.publish();
     }
 
-    /** If the lock is free, the revision of the key is also its token. */
-    private void request(Write created, String principal, KeyWrites gates) {
-        StoredKeyValue stored = state.key(created.key());
+    /** Requests the lock of a key. If it is free, the hold gets the given token, or else a new one. */
+    void request(String key, String principal, @Nullable FencingToken token, KeyWrites ofGates) {
+        StoredKeyValue stored = state.key(key);
         if (stored != null && LockKeyNames.isRequest(stored)) {
+            LockName name = LockKeyNames.lockName(key, stored.getRole());
+            LeaseOwner.OneShot owner = new LeaseOwner.OneShot(stored.getOwner());
+            Optional<FencingToken> granted = token == null
+                    ? locks.queues().request(name, owner, HoldMode.EXCLUSIVE, LABEL, principal)
+                    : locks.queues().request(name, owner, HoldMode.EXCLUSIVE, LABEL, principal, token);
+            granted.ifPresent(it -> granted(stored, it, ofGates));
+        }
+    }
+
+    /** A put with another lease is a takeover, so a guard and {@code check} must refuse the old token. */
+    private void changed(Write put, StoredKeyValue before, String principal, KeyWrites ofGates) {
+        StoredKeyValue after = state.key(put.key());
+        if (after == null) {
+            return; // the txn has also deleted it
+        }
+        if (after.getKv().getLease() == before.getKv().getLease()) {
             locks.queues()
-                    .request(
-                            LockKeyNames.lockName(created.key(), stored.getRole()),
-                            new LeaseOwner.OneShot(stored.getOwner()),
-                            HoldMode.EXCLUSIVE,
-                            LABEL,
-                            principal,
-                            new FencingToken(created.revision()))
-                    .ifPresent(token -> granted(created.key(), stored, token, gates));
+                    .publish(
+                            LockKeyNames.lockName(put.key(), after.getRole()),
+                            new LeaseOwner.OneShot(after.getOwner()));
+        } else {
+            handOver(after, principal, new FencingToken(put.revision()), ofGates);
         }
     }
 
-    private void granted(String key, StoredKeyValue stored, FencingToken token, KeyWrites gates) {
-        state.setKey(key, stored.toBuilder().setToken(token.value()).build());
+    /** If a key holds its lock, gives the hold a new token and the name of its current lease. */
+    private void handOver(StoredKeyValue stored, String principal, FencingToken token, KeyWrites ofGates) {
+        String key = KeyRange.text(stored.getKv().getKey());
+        String owner = LockKeyNames.owner(key, stored.getRole(), stored.getKv().getLease());
+        if (locks.queues()
+                .handOver(
+                        LockKeyNames.lockName(key, stored.getRole()),
+                        new LeaseOwner.OneShot(stored.getOwner()),
+                        new LeaseOwner.OneShot(owner),
+                        principal,
+                        token)) {
+            granted(stored.toBuilder().setOwner(owner).build(), token, ofGates);
+        }
+    }
+
+    /** {@return a new token for a key whose client starts to hold its lock now} */
+    long renewToken(StoredKeyValue stored, String principal) {
+        FencingToken token = locks.nextToken();
+        KeyWrites ofGates = new KeyWrites(state, locks);
+        handOver(stored, principal, token, ofGates);
+        ofGates.publish();
+        return token.value();
+    }
+
+    private void withdraw(StoredKeyValue stored, boolean isExpired, KeyWrites ofGates) {
+        String key = KeyRange.text(stored.getKv().getKey());
+        locks.queues()
+                .withdraw(
+                        LockKeyNames.lockName(key, stored.getRole()),
+                        new LeaseOwner.OneShot(stored.getOwner()),
+                        isExpired);
         if (stored.getRole() == Role.QUEUE_KEY) {
-            String lock = LockKeyNames.lockOf(key, Role.QUEUE_KEY);
-            Map.Entry<Long, String> older =
-                    state.queue(lock).lowerEntry(stored.getKv().getCreateRevision());
-            if (older != null && isGate(older)) {
-                gates.write(older.getValue(), null);
-            }
+            gates.merge(LockKeyNames.lockOf(key, Role.QUEUE_KEY), Place.of(stored), ofGates);
         }
     }
 
-    /** Of two gates without a queue key between them, deletes the younger. */
-    private void mergeGates(String lock, long deletedAt, KeyWrites gates) {
-        if (isGate(state.queue(lock).lowerEntry(deletedAt))) {
-            Map.Entry<Long, String> next = state.queue(lock).higherEntry(deletedAt);
-            if (next != null && isGate(next)) {
-                gates.write(next.getValue(), null);
-            }
+    private void granted(StoredKeyValue stored, FencingToken token, KeyWrites ofGates) {
+        String key = KeyRange.text(stored.getKv().getKey());
+        state.setKey(
+                key,
+                stored.toBuilder().setToken(token.value()).clearIsInConflict().build());
+        if (stored.getRole() == Role.QUEUE_KEY) {
+            gates.deleteBefore(LockKeyNames.lockOf(key, Role.QUEUE_KEY), Place.of(stored), ofGates);
         }
     }
 
@@ -189,32 +191,18 @@ final class LockKeys {
     void onLockChange(LockChange change) {
         KeyWrites writes = new KeyWrites(state, locks);
         if (change instanceof LockChange.Granted it) {
-            find(it.name(), it.owner())
-                    .ifPresent(stored -> granted(KeyRange.text(stored.getKv().getKey()), stored, it.token(), writes));
+            find(it.name(), it.owner()).ifPresent(stored -> granted(stored, it.token(), writes));
         } else if (change instanceof LockChange.Revoked it) {
             find(it.name(), it.owner())
                     .ifPresent(
                             stored -> writes.write(KeyRange.text(stored.getKv().getKey()), null));
         } else if (change instanceof LockChange.Freed && state.hasGates()) {
-            deleteUnusedGates(LockKeyNames.bytesOf(change.name().value()), writes);
+            gates.deleteUnused(LockKeyNames.bytesOf(change.name().value()), writes);
+        } else if (change instanceof LockChange.LeaderChanged && state.hasGates()) {
+            gates.showLeader(LockKeyNames.bytesOf(change.name().value()), writes);
         }
         if (!writes.all().isEmpty()) {
             commit(writes, "", false);
-        }
-    }
-
-    /**
-     * The last gate of a queue stays until the lock is free. A waiter whose lease has ended can still watch it, and
-     * some clients take its deletion for a grant.
-     */
-    private void deleteUnusedGates(String lock, KeyWrites writes) {
-        StoredKeyValue single = state.key(lock);
-        if (single != null && single.getRole() == Role.SINGLE_GATE) {
-            writes.write(lock, null);
-        }
-        Map.Entry<Long, String> last = state.queue(lock).lastEntry();
-        if (last != null && isGate(last)) {
-            writes.write(last.getValue(), null);
         }
     }
 
@@ -222,5 +210,13 @@ final class LockKeys {
     Optional<StoredKeyValue> find(LockName name, LeaseOwner.OneShot owner) {
         return Optional.ofNullable(state.key(LockKeyNames.keyOf(name, owner)))
                 .filter(it -> it.getOwner().equals(owner.id()));
+    }
+
+    /** {@return the key of a participant of this keyspace; null if the current command has deleted it} */
+    @Nullable
+    StoredKeyValue find(LockName name, Participant key) {
+        return key.owner().orElse(null) instanceof LeaseOwner.OneShot owner
+                ? find(name, owner).orElse(null)
+                : null;
     }
 }

@@ -14,7 +14,6 @@ import io.holdfast.etcd.v1.Turn;
 import io.holdfast.etcd.v1.TxnRequest;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Executes one command of a Lock or Campaign call. These calls use the same keys as clients that lock with txns.
@@ -78,9 +77,12 @@ final class QueuedCalls {
         return turn(lock, lease, stored.getKv().getCreateRevision());
     }
 
-    /** A key from a plain put has no place in the queue, so clients of other protocols would not wait for it. */
+    /**
+     * A key that had no lease or another one has no place in the queue, so clients of other protocols would not wait
+     * for it.
+     */
     private static void requireQueueKey(String key, StoredKeyValue existing, long lease) {
-        if (existing.getRole() != Role.QUEUE_KEY && LockKeyNames.roleOfNew(key, lease) == Role.QUEUE_KEY) {
+        if (existing.getRole() != Role.QUEUE_KEY && LockKeyNames.roleByExactSpelling(key, lease) == Role.QUEUE_KEY) {
             throw EtcdError.own(
                             EtcdCode.FAILED_PRECONDITION,
                             "the key of this lease for the lock " + LockKeyNames.lockName(key, Role.QUEUE_KEY)
@@ -107,9 +109,9 @@ final class QueuedCalls {
                 .setKey(stored.getKv().getKey())
                 .setLease(lease)
                 .setCreateRevision(createRevision);
-        Map.Entry<Long, String> ahead = request.state().queue(lock).lowerEntry(createRevision);
+        EtcdState.Place ahead = request.state().queue(lock).lower(EtcdState.Place.of(stored));
         if (ahead != null) {
-            return turn.setAhead(KeyRange.bytes(ahead.getValue())).build();
+            return turn.setAhead(KeyRange.bytes(ahead.key())).build();
         }
         // As in etcd, any older key under the prefix counts, so that the services exclude all kinds of recipes.
         new KeyReads(request)
@@ -121,14 +123,24 @@ final class QueuedCalls {
     }
 
     /** Adds the token if the call holds the lock. The lock table knows a new key only after the commit. */
-    static Turn withToken(EtcdState state, Turn turn) {
+    Turn withToken(Turn turn) {
+        EtcdState state = request.state();
+        String key = KeyRange.text(turn.getKey());
+        StoredKeyValue stored = state.existing(key);
+        boolean isRenewable = lockKeys.isClosed() && stored.getRole() == Role.QUEUE_KEY;
         if (!turn.getAhead().isEmpty()) {
+            if (isRenewable && stored.getToken() != 0) {
+                // The table has granted the lock, but the client waits for a key whose client can see later revisions.
+                state.setKey(key, stored.toBuilder().clearToken().build());
+            }
             return turn;
         }
-        StoredKeyValue stored = state.existing(KeyRange.text(turn.getKey()));
         long token = stored.getRole() == Role.QUEUE_KEY
                 ? stored.getToken()
                 : state.revisions().getCurrent();
+        if (isRenewable && token == 0 && !stored.getIsInConflict()) {
+            token = lockKeys.renewToken(stored, request.sender().principal());
+        }
         state.raiseRevision(token); // the client gets it as a revision
         return turn.toBuilder().setToken(token).build();
     }

@@ -1,5 +1,17 @@
 package io.holdfast.etcd.keyspace;
 
+import static io.holdfast.etcd.keyspace.EtcdCommands.check;
+import static io.holdfast.etcd.keyspace.EtcdCommands.command;
+import static io.holdfast.etcd.keyspace.EtcdCommands.createIfMissing;
+import static io.holdfast.etcd.keyspace.EtcdCommands.delete;
+import static io.holdfast.etcd.keyspace.EtcdCommands.enqueue;
+import static io.holdfast.etcd.keyspace.EtcdCommands.grantCommand;
+import static io.holdfast.etcd.keyspace.EtcdCommands.keepAlive;
+import static io.holdfast.etcd.keyspace.EtcdCommands.leave;
+import static io.holdfast.etcd.keyspace.EtcdCommands.prefix;
+import static io.holdfast.etcd.keyspace.EtcdCommands.put;
+import static io.holdfast.etcd.keyspace.EtcdCommands.revoke;
+import static io.holdfast.etcd.keyspace.EtcdCommands.sender;
 import static io.holdfast.etcd.keyspace.EtcdTable.SECOND;
 import static io.holdfast.etcd.keyspace.KeyRange.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,21 +24,14 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.etcd.v1.CompactionRequest;
-import io.holdfast.etcd.v1.Compare;
 import io.holdfast.etcd.v1.DeleteRangeRequest;
 import io.holdfast.etcd.v1.EmptyRequest;
-import io.holdfast.etcd.v1.Enqueue;
 import io.holdfast.etcd.v1.EtcdCommand;
 import io.holdfast.etcd.v1.EtcdReply;
 import io.holdfast.etcd.v1.KeyValue;
-import io.holdfast.etcd.v1.LeaseGrantRequest;
-import io.holdfast.etcd.v1.LeaseId;
 import io.holdfast.etcd.v1.LeaseLeasesResponse;
 import io.holdfast.etcd.v1.LeaseResponse;
 import io.holdfast.etcd.v1.LeaseTimeToLiveRequest;
-import io.holdfast.etcd.v1.PutRequest;
-import io.holdfast.etcd.v1.QueuedCall;
-import io.holdfast.etcd.v1.RangeRequest;
 import io.holdfast.etcd.v1.RangeResponse;
 import io.holdfast.etcd.v1.RequestOp;
 import io.holdfast.etcd.v1.Sender;
@@ -51,7 +56,7 @@ class EtcdKeyspaceTest {
 
     @Test
     void the_revision_of_a_key_that_finds_its_lock_free_is_its_token() {
-        grant(10, 60);
+        store.grant(10, 60);
 
         long revision = store.run(createIfMissing("job/a", 10)).getRevision();
 
@@ -63,7 +68,7 @@ class EtcdKeyspaceTest {
 
     @Test
     void a_queue_key_sees_a_gate_until_the_other_clients_ahead_are_done() {
-        grant(10, 60);
+        store.grant(10, 60);
         store.apply(store.acquire("job", "java"));
         EtcdCommand.Builder lock = createIfMissing("job/a", 10);
         lock.getTxnBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(prefix("job/")));
@@ -74,40 +79,42 @@ class EtcdKeyspaceTest {
                 .getResponses(1)
                 .getResponseRange()
                 .getKvsList();
-        assertThat(seen).extracting(it -> it.getValue().toStringUtf8()).containsExactly("holdfast:java", "");
+        assertThat(seen)
+                .extracting(it -> it.getValue().toStringUtf8())
+                .containsExactly("holdfast:hidden-38a0963a6364", "");
         assertThat(seen.get(0).getCreateRevision()).isLessThan(reply.getRevision());
         assertThat(seen.get(1).getCreateRevision()).isEqualTo(reply.getRevision());
         store.apply(store.acquire("job", "later"), store.release("job", "java"));
-        assertThat(keys("job/")).containsExactly("job/a");
+        assertThat(store.keys("job/")).containsExactly("job/a");
         store.run(delete("job/a"));
         assertThat(store.holders("job").getFirst().owner()).hasToString("later");
     }
 
     @Test
     void clients_cannot_change_a_gate() {
-        grant(10, 60);
+        store.grant(10, 60);
         store.apply(store.acquire("job", "java"));
         store.run(createIfMissing("job/a", 10));
-        String gate = keys("job/").getFirst();
+        String gate = store.keys("job/").getFirst();
 
         assertThat(store.run(put(gate, "", 0)).getError()).contains("stands for other clients of the lock job");
         store.run(command()
                 .setDeleteRange(
                         DeleteRangeRequest.newBuilder().setKey(bytes("job/")).setRangeEnd(bytes("job0"))));
 
-        assertThat(keys("job/")).containsExactly(gate);
+        assertThat(store.keys("job/")).containsExactly(gate);
         store.apply(store.release("job", "java"));
-        assertThat(keys("job/")).isEmpty();
+        assertThat(store.keys("job/")).isEmpty();
     }
 
     @Test
     void a_single_key_fails_its_comparison_while_the_lock_is_in_use() {
-        grant(10, 60);
+        store.grant(10, 60);
         store.apply(store.acquire("job", "java"));
 
         assertThat(store.run(createIfMissing("job", 10), TxnResponse.parser()).getSucceeded())
                 .isFalse();
-        assertThat(keys("job")).containsExactly("job");
+        assertThat(store.keys("job")).containsExactly("job");
         store.apply(store.release("job", "java"));
         assertThat(store.run(createIfMissing("job", 10), TxnResponse.parser()).getSucceeded())
                 .isTrue();
@@ -115,10 +122,10 @@ class EtcdKeyspaceTest {
     }
 
     @Test
-    void a_plain_put_and_a_key_without_a_valid_lock_name_are_no_locks() {
-        grant(10, 60);
+    void a_key_without_a_lease_or_without_a_valid_lock_name_is_no_lock() {
+        store.grant(10, 60);
 
-        store.run(put("job/a", "", 10));
+        store.run(put("job/a", "", 0));
         store.run(createIfMissing("jo\nb/a", 10));
 
         assertThat(store.table.lockCount()).isZero();
@@ -127,31 +134,32 @@ class EtcdKeyspaceTest {
     }
 
     @Test
-    void a_txn_cannot_create_two_keys_for_one_lock() {
-        grant(10, 60);
+    void below_feature_level_9_a_txn_cannot_create_two_keys_for_one_lock() {
+        EtcdTable old = new EtcdTable(8);
+        old.grant(10, 60);
         EtcdCommand.Builder both = createIfMissing("job/a", 10)
                 .mergeFrom(createIfMissing("job", 10).build());
 
-        assertThat(store.run(both).getError()).contains("two keys for the lock job");
+        assertThat(old.run(both).getError()).contains("two keys for the lock job");
     }
 
     @Test
     void a_revocation_deletes_the_key_and_leaves_the_lease() {
-        grant(10, 60);
+        store.grant(10, 60);
         store.run(createIfMissing("job/a", 10));
         store.run(put("job-data", "", 10));
         HoldView hold = store.holders("job").getFirst();
 
         store.apply(new Command.Revoke(hold.name(), hold.token(), store.request(), 0, "stuck", "ops"));
 
-        assertThat(keys("job")).containsExactly("job-data");
+        assertThat(store.keys("job")).containsExactly("job-data");
     }
 
     // ---- the Lock service
 
     @Test
     void a_waiting_call_gets_a_token_above_that_of_the_client_ahead() {
-        grant(10, 60);
+        store.grant(10, 60);
         store.apply(store.acquire("job", "first"), store.acquire("job", "second"));
         Turn waiting = store.run(enqueue("job", 10, 1), Turn.parser());
         store.apply(store.release("job", "first"));
@@ -167,27 +175,27 @@ class EtcdKeyspaceTest {
 
     @Test
     void a_cancelled_call_keeps_the_key_that_a_repeated_call_uses() {
-        grant(10, 60);
+        store.grant(10, 60);
         store.run(enqueue("job", 10, 1));
         store.run(enqueue("job", 10, 2));
 
         store.run(leave("job", 10, 2));
         store.run(leave("job", 10, 2));
-        assertThat(keys("job/")).containsExactly("job/a");
+        assertThat(store.keys("job/")).containsExactly("job/a");
         store.run(leave("job", 10, 1));
-        assertThat(keys("job/")).isEmpty();
+        assertThat(store.keys("job/")).isEmpty();
 
         store.run(createIfMissing("job/a", 10));
         store.run(enqueue("job", 10, 3));
         store.run(leave("job", 10, 3));
-        assertThat(keys("job/")).as("the key of a txn").containsExactly("job/a");
+        assertThat(store.keys("job/")).as("the key of a txn").containsExactly("job/a");
     }
 
     // ---- leases
 
     @Test
     void a_lease_expires_at_its_deadline_and_not_before() {
-        grant(10, 5);
+        store.grant(10, 5);
         store.run(createIfMissing("job/a", 10));
         store.pass(3 * SECOND);
         store.run(keepAlive(10));
@@ -204,7 +212,7 @@ class EtcdKeyspaceTest {
     @Test
     void the_longest_lease_does_not_overflow_in_an_old_cluster() {
         store.pass(Long.MAX_VALUE / 2);
-        grant(10, 9_000_000_000L);
+        store.grant(10, 9_000_000_000L);
         store.pass(SECOND);
 
         assertThat(store.run(keepAlive(10), LeaseResponse.parser()).getTTL()).isEqualTo(9_000_000_000L);
@@ -212,8 +220,8 @@ class EtcdKeyspaceTest {
 
     @Test
     void a_waiter_that_expires_with_the_holder_is_not_granted() {
-        grant(10, 5);
-        grant(11, 5);
+        store.grant(10, 5);
+        store.grant(11, 5);
         store.run(createIfMissing("job/a", 10));
         store.run(createIfMissing("job/b", 11));
         store.nowNanos += 5 * SECOND;
@@ -223,8 +231,8 @@ class EtcdKeyspaceTest {
 
     @Test
     void one_entry_expires_a_limited_number_of_keys_and_a_due_lease_counts_as_expired() {
-        grant(10, 5);
-        grant(11, 6);
+        store.grant(10, 5);
+        store.grant(11, 6);
         putMany("many/", KeyTxn.MAX_KEYS_PER_LEASE, 10);
         Turn turn = store.run(enqueue("job", 11, 1), Turn.parser());
         assertThat(store.run(put("one-more", "", 10)).getError()).contains("at most 10000 keys");
@@ -240,14 +248,14 @@ class EtcdKeyspaceTest {
                                 EtcdTable.reply(outcomes.get(1)).getResponse())
                         .getTTL())
                 .isZero();
-        assertThat(keys("")).isEmpty();
+        assertThat(store.keys("")).isEmpty();
     }
 
     // ---- limits
 
     @Test
     void a_txn_that_a_limit_stops_changes_nothing() {
-        grant(10, 60);
+        store.grant(10, 60);
         store.apply(store.acquire("job", "java"));
         putMany("many/", 20_000, 0);
         String digest = Long.toHexString(store.keyspace().digest());
@@ -266,7 +274,7 @@ class EtcdKeyspaceTest {
 
     @Test
     void a_full_store_refuses_new_data_but_renews_and_releases() {
-        grant(10, 60);
+        store.grant(10, 60);
         store.run(createIfMissing("job/a", 10));
         IntStream.range(0, 40).forEach(i -> store.run(put("large/" + i, "x".repeat(250_000), 0)));
         store.apply(new Command.SetLimit(Limit.STORE_MIB, 16, store.request()));
@@ -281,7 +289,7 @@ class EtcdKeyspaceTest {
 
     @Test
     void the_limits_of_locks_apply_to_lock_keys() {
-        grant(10, 60);
+        store.grant(10, 60);
         store.apply(new Command.SetLimit(Limit.LOCKS, 1, store.request()), store.acquire("job", "java"));
 
         Outcome outcome = store.apply(EtcdTable.command(createIfMissing("other/a", 10)))
@@ -290,7 +298,7 @@ class EtcdKeyspaceTest {
 
         assertThat(EtcdTable.reply(outcome).getError()).contains("at most 1 ");
         assertThat(((Outcome.KeyspaceReply) outcome).isOverLimit()).isTrue();
-        assertThat(keys("")).isEmpty();
+        assertThat(store.keys("")).isEmpty();
     }
 
     @Test
@@ -333,7 +341,7 @@ class EtcdKeyspaceTest {
     void the_permission_for_a_key_is_not_one_for_the_lock_above_it() {
         Sender shop = sender("shop", "orders/");
         store.run(grantCommand(10, 60).setSender(shop));
-        grant(11, 60);
+        store.grant(11, 60);
         store.run(createIfMissing("orders/b", 11));
 
         assertThat(List.of(
@@ -395,8 +403,8 @@ class EtcdKeyspaceTest {
     @Test
     void the_changes_of_each_snapshot_add_up_to_the_records() {
         SortedMap<String, String> saved = new TreeMap<>();
-        grant(10, 60);
-        grant(-11, 60);
+        store.grant(10, 60);
+        store.grant(-11, 60);
         for (EtcdCommand.Builder command : List.of(
                 enqueue("job", 10, 1),
                 enqueue("job", -11, 2),
@@ -421,8 +429,9 @@ class EtcdKeyspaceTest {
 
     @Test
     void locks_that_one_txn_has_taken_share_a_token_and_survive_a_restart() {
-        grant(10, 60);
-        store.run(createIfMissing("account/1", 10).mergeFrom(createIfMissing("account/2", 10).build()));
+        store.grant(10, 60);
+        store.run(createIfMissing("account/1", 10)
+                .mergeFrom(createIfMissing("account/2", 10).build()));
         String digest = store.table.digest();
 
         store.restart();
@@ -469,45 +478,6 @@ class EtcdKeyspaceTest {
                         .hasMessageContaining(id));
     }
 
-    // ---- commands
-
-    private static EtcdCommand.Builder command() {
-        return EtcdCommand.newBuilder();
-    }
-
-    private static Sender sender(String name, String prefix) {
-        return Sender.newBuilder()
-                .setName(name)
-                .setPrincipal(name)
-                .addReadable(bytes(prefix))
-                .addWritable(bytes(prefix))
-                .build();
-    }
-
-    private void grant(long id, long ttlSeconds) {
-        store.run(grantCommand(id, ttlSeconds), LeaseResponse.parser());
-    }
-
-    private static EtcdCommand.Builder grantCommand(long id, long ttlSeconds) {
-        return command().setGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds));
-    }
-
-    private static EtcdCommand.Builder keepAlive(long id) {
-        return command().setKeepAlive(LeaseId.newBuilder().setID(id));
-    }
-
-    private static EtcdCommand.Builder revoke(long id) {
-        return command().setRevoke(LeaseId.newBuilder().setID(id));
-    }
-
-    private static EtcdCommand.Builder put(String key, String value, long lease) {
-        return command()
-                .setPut(PutRequest.newBuilder()
-                        .setKey(bytes(key))
-                        .setValue(bytes(value))
-                        .setLease(lease));
-    }
-
     private void putMany(String prefix, int count, long lease) {
         for (int first = 0; first < count; first += 100) {
             TxnRequest.Builder txn = TxnRequest.newBuilder();
@@ -516,56 +486,5 @@ class EtcdKeyspaceTest {
                             .setRequestPut(put(prefix + i, "", lease).getPut())));
             store.run(command().setTxn(txn), TxnResponse.parser());
         }
-    }
-
-    private static EtcdCommand.Builder delete(String key) {
-        return command().setDeleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(key)));
-    }
-
-    private static EtcdCommand.Builder createIfMissing(String key, long lease) {
-        return command()
-                .setTxn(TxnRequest.newBuilder()
-                        .addCompare(Compare.newBuilder().setKey(bytes(key)).setTarget(Compare.Target.CREATE))
-                        .addSuccess(RequestOp.newBuilder()
-                                .setRequestPut(put(key, "", lease).getPut())));
-    }
-
-    private static EtcdCommand.Builder enqueue(String name, long lease, long call) {
-        return command()
-                .setEnqueue(Enqueue.newBuilder()
-                        .setName(bytes(name))
-                        .setLease(lease)
-                        .setCall(call));
-    }
-
-    private static EtcdCommand.Builder check(String name, Turn turn) {
-        return command()
-                .setCheckTurn(QueuedCall.newBuilder()
-                        .setName(bytes(name))
-                        .setLease(turn.getLease())
-                        .setCreateRevision(turn.getCreateRevision()));
-    }
-
-    private static EtcdCommand.Builder leave(String name, long lease, long call) {
-        return command()
-                .setLeaveQueue(QueuedCall.newBuilder()
-                        .setName(bytes(name))
-                        .setLease(lease)
-                        .setCall(call));
-    }
-
-    /** {@return the request for the keys with a prefix, the oldest first} */
-    private static RangeRequest.Builder prefix(String prefix) {
-        String end = KeyRange.prefix(prefix).end();
-        return RangeRequest.newBuilder()
-                .setKey(bytes(prefix.isEmpty() ? "\0" : prefix))
-                .setRangeEnd(bytes(end == null ? "\0" : end))
-                .setSortTarget(RangeRequest.SortTarget.CREATE);
-    }
-
-    private List<String> keys(String prefix) {
-        return store.run(command().setRange(prefix(prefix)), RangeResponse.parser()).getKvsList().stream()
-                .map(it -> KeyRange.text(it.getKey()))
-                .toList();
     }
 }

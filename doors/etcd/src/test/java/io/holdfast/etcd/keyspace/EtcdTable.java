@@ -9,6 +9,7 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
@@ -18,6 +19,9 @@ import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.etcd.v1.EtcdCommand;
 import io.holdfast.etcd.v1.EtcdReply;
+import io.holdfast.etcd.v1.KeyValue;
+import io.holdfast.etcd.v1.LeaseResponse;
+import io.holdfast.etcd.v1.RangeResponse;
 import java.util.List;
 import java.util.Optional;
 
@@ -30,7 +34,25 @@ public final class EtcdTable {
     private long requests;
 
     public EtcdTable() {
-        apply(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        this(FeatureLevel.NEWEST);
+    }
+
+    EtcdTable(int featureLevel) {
+        apply(new Command.RaiseFeatureLevel(featureLevel));
+    }
+
+    void grant(long lease, long ttlSeconds) {
+        run(EtcdCommands.grantCommand(lease, ttlSeconds), LeaseResponse.parser());
+    }
+
+    /** {@return the keys with a prefix, the oldest first} */
+    List<KeyValue> read(String prefix) {
+        return run(EtcdCommands.command().setRange(EtcdCommands.prefix(prefix)), RangeResponse.parser())
+                .getKvsList();
+    }
+
+    List<String> keys(String prefix) {
+        return read(prefix).stream().map(it -> KeyRange.text(it.getKey())).toList();
     }
 
     public Applied apply(Command... entry) {
@@ -83,8 +105,13 @@ public final class EtcdTable {
 
     /** Takes a lock, or waits for it, as a client of Holdfast. */
     public Command acquire(String name, String owner) {
+        return acquire(name, owner, HoldTerms.PLAIN);
+    }
+
+    Command acquire(String name, String owner, HoldTerms terms) {
+        long hour = 3600 * SECOND;
         return new Command.Acquire(
-                new LeaseOwner.OneShot(owner), new LockName(name), request(), 3600 * SECOND, 3600 * SECOND, "");
+                new LeaseOwner.OneShot(owner), new LockName(name), request(), hour, hour, "", terms, false, "");
     }
 
     public Command release(String name, String owner) {
@@ -95,9 +122,14 @@ public final class EtcdTable {
         return table.lock(new LockName(name), 0).map(it -> it.holders()).orElse(List.of());
     }
 
-    /** Continues from a snapshot. */
-    void restart() {
+    /** Continues from a snapshot of the whole store, which must give the same state. */
+    public void restart() {
+        String digest = table.digest();
+        long bytes = table.bytes();
         table = LockTable.restore(
                 Limits.DEFAULT, table.takeChanges().store(), table.images(), List.of(EtcdKeyspace.TYPE));
+        if (!table.digest().equals(digest) || table.bytes() != bytes) {
+            throw new AssertionError("the store has another digest or size after a restart");
+        }
     }
 }

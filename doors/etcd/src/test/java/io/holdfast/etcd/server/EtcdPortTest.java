@@ -139,7 +139,7 @@ class EtcdPortTest {
                         .setValue(bytes("me"))
                         .build());
 
-        assertThat(value(leaders.next())).isEqualTo("holdfast:java");
+        assertThat(value(leaders.next())).isEqualTo("holdfast:hidden-38a0963a6364");
         node.apply(node.store.release("job", "java"));
 
         assertThat(value(leaders.next())).isEqualTo("me");

@@ -43,7 +43,10 @@ record EtcdClients(SharedTable table) implements ProtocolClients {
             case 2, 3 -> run(command().setDeleteRange(delete(queueKey)));
             case 4 -> run(command().setDeleteRange(delete(lock)));
             case 5 -> run(command().setDeleteRange(delete(queueKey).setRangeEnd(bytes(lock + "0"))));
-            case 6, 7 -> run(command().setTxn(createIfMissing(lock, lease)));
+            case 6, 7 -> { // a single key does not wait for a queue key with the same lease
+                run(command().setGrant(LeaseGrantRequest.newBuilder().setID(6).setTTL(SharedTable.TTL)));
+                run(command().setTxn(createIfMissing(lock, 6)));
+            }
             case 8, 9 ->
                 run(command()
                         .setEnqueue(Enqueue.newBuilder()

@@ -1,0 +1,169 @@
+package io.holdfast.etcd.keyspace;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.core.keyspace.KeyspaceLocks;
+import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.LockName;
+import io.holdfast.door.GateValues;
+import io.holdfast.door.OwnerPseudonyms;
+import io.holdfast.etcd.keyspace.EtcdState.Place;
+import io.holdfast.etcd.v1.KeyValue;
+import io.holdfast.etcd.v1.StoredKeyValue;
+import io.holdfast.etcd.v1.StoredKeyValue.Role;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Creates, updates and deletes gates: the keys that show an etcd client who is ahead of it. */
+final class KeyGates {
+    private final EtcdState state;
+    private final KeyspaceLocks locks;
+
+    KeyGates(EtcdState state, KeyspaceLocks locks) {
+        this.state = state;
+        this.locks = locks;
+    }
+
+    /** {@return what is directly ahead of a new request for a lock} */
+    Optional<Participant> directlyAhead(String lock) {
+        Iterator<Participant> ahead =
+                locks.queues().ahead(LockKeyNames.nameOf(lock)).iterator();
+        return ahead.hasNext() ? Optional.of(ahead.next()) : Optional.empty();
+    }
+
+    /** Creates a gate in place of a single key. */
+    void createSingle(String key, EtcdRequest request) {
+        create(key, Role.SINGLE_GATE, request);
+    }
+
+    /** Creates a gate at the end of a queue. */
+    void createInQueue(String lock, EtcdRequest request) {
+        KeyWrites writes = request.writes();
+        // A client can have created a key with the name of the gate.
+        while (state.key(lock + "/holdfast-" + writes.openRevision()) != null) {
+            writes.endRevision();
+        }
+        create(lock + "/holdfast-" + writes.openRevision(), Role.QUEUE_GATE, request);
+    }
+
+    /** A gate has a revision of its own, because a client holds a lock if no key has a <em>lower</em> one. */
+    private void create(String key, Role role, EtcdRequest request) {
+        KeyWrites writes = request.writes();
+        String lock = LockKeyNames.lockOf(key, role);
+        ByteString value = locks.featureLevel() < FeatureLevel.CLOSED_GATES
+                ? valueOfEarlierLevels(lock, request.sender())
+                : leaderShownBy(lock, role)
+                        .or(() -> directlyAhead(lock))
+                        .map(this::valueOf)
+                        .orElseThrow();
+        KeyValue.Builder gate = KeyValue.newBuilder()
+                .setKey(KeyRange.bytes(key))
+                .setValue(value)
+                .setCreateRevision(writes.openRevision())
+                .setModRevision(writes.openRevision())
+                .setVersion(1);
+        writes.write(key, StoredKeyValue.newBuilder().setKv(gate).setRole(role).build());
+        writes.endRevision();
+    }
+
+    private ByteString valueOfEarlierLevels(String lock, KeyPermissions sender) {
+        String other = locks.otherOwner(LockKeyNames.nameOf(lock))
+                .map(KeyspaceLocks.OtherOwner::owner)
+                .orElseGet(() -> directlyAhead(lock).flatMap(Participant::owner))
+                .map(owner -> sender.name().isEmpty() ? owner.toString() : OwnerPseudonyms.of(owner))
+                .orElse("lock-delay");
+        return ByteString.copyFromUtf8("holdfast:" + other);
+    }
+
+    /**
+     * A gate in a queue does not repeat the value of a queue key, because its client could take the gate for its own.
+     */
+    private Optional<Participant> leaderShownBy(String lock, Role role) {
+        return locks.queues()
+                .leader(LockKeyNames.nameOf(lock))
+                .filter(it -> role == Role.SINGLE_GATE || !LockKeyNames.isQueueKey(it));
+    }
+
+    /** No request can be refused when a leader changes, so a full store shows its name instead of its value. */
+    private ByteString valueOf(Participant other) {
+        boolean fits = 8L * other.value().length() <= locks.freeBytes();
+        return ByteString.copyFromUtf8(GateValues.of(fits ? other : new Participant("", other.owner(), "")));
+    }
+
+    /** Shows the current leader of a lock in the gates that observers take for the leader. */
+    void showLeader(String lock, KeyWrites writes) {
+        StoredKeyValue single = state.key(lock);
+        if (single != null && single.getRole() == Role.SINGLE_GATE) {
+            leaderShownBy(lock, Role.SINGLE_GATE).ifPresent(leader -> show(lock, leader, writes));
+        }
+        NavigableSet<Place> gates = state.gates(lock);
+        if (!gates.isEmpty()) {
+            leaderShownBy(lock, Role.QUEUE_GATE)
+                    .ifPresent(leader -> show(gates.first().key(), leader, writes));
+        }
+    }
+
+    /** Replaces the values of all gates, because those of earlier feature levels can contain the id of an owner. */
+    void hideOwners() {
+        for (String key : state.allGates()) {
+            LockName name = LockKeyNames.lockName(key, state.existing(key).getRole());
+            KeyWrites writes = new KeyWrites(state, locks);
+            locks.queues().leader(name).ifPresent(it -> show(key, new Participant("", it.owner(), ""), writes));
+            writes.publish();
+        }
+    }
+
+    private void show(String key, Participant other, KeyWrites writes) {
+        StoredKeyValue gate = state.existing(key);
+        ByteString value = valueOf(other);
+        if (!value.equals(gate.getKv().getValue())) {
+            KeyValue.Builder kv = gate.getKv().toBuilder()
+                    .setValue(value)
+                    .setVersion(gate.getKv().getVersion() + 1);
+            StoredKeyValue withOldRevision = gate.toBuilder().setKv(kv).build();
+            writes.write(
+                    key,
+                    gate.toBuilder()
+                            .setKv(kv.setModRevision(writes.openRevision()))
+                            .build());
+            if (gate.getRole() == Role.QUEUE_GATE) {
+                // Only the event has the new revision. A client that sorts by mod revision would overtake the gate.
+                writes.replace(key, withOldRevision);
+            }
+        }
+    }
+
+    /** Deletes the gates before a queue key that was granted. */
+    void deleteBefore(String lock, Place granted, KeyWrites writes) {
+        List.copyOf(state.gates(lock).headSet(granted, false)).forEach(gate -> writes.write(gate.key(), null));
+    }
+
+    /** After a queue key was deleted: of two gates without a queue key between them, deletes the younger. */
+    void merge(String lock, Place deleted, KeyWrites writes) {
+        Place next = state.queue(lock).higher(deleted);
+        if (isGate(lock, state.queue(lock).lower(deleted)) && next != null && isGate(lock, next)) {
+            writes.write(next.key(), null);
+        }
+    }
+
+    private boolean isGate(String lock, @Nullable Place place) {
+        return place != null && state.gates(lock).contains(place);
+    }
+
+    /**
+     * Deletes the gates of a lock that is free. The last gate of a queue stays until then: a waiter whose lease has
+     * ended can still watch it, and some clients take its deletion for a grant.
+     */
+    void deleteUnused(String lock, KeyWrites writes) {
+        StoredKeyValue single = state.key(lock);
+        if (single != null && single.getRole() == Role.SINGLE_GATE) {
+            writes.write(lock, null);
+        }
+        if (state.endsWithGate(lock)) {
+            writes.write(state.queue(lock).last().key(), null);
+        }
+    }
+}

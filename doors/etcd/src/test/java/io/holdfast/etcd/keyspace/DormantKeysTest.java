@@ -1,0 +1,144 @@
+package io.holdfast.etcd.keyspace;
+
+import static io.holdfast.etcd.keyspace.EtcdCommands.check;
+import static io.holdfast.etcd.keyspace.EtcdCommands.createIfMissing;
+import static io.holdfast.etcd.keyspace.EtcdCommands.delete;
+import static io.holdfast.etcd.keyspace.EtcdCommands.enqueue;
+import static io.holdfast.etcd.keyspace.EtcdCommands.grantCommand;
+import static io.holdfast.etcd.keyspace.EtcdCommands.keepAlive;
+import static io.holdfast.etcd.keyspace.EtcdCommands.put;
+import static io.holdfast.etcd.keyspace.EtcdCommands.revoke;
+import static io.holdfast.etcd.keyspace.EtcdCommands.sender;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.core.command.Command;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.HoldMode;
+import io.holdfast.core.model.HoldTerms;
+import io.holdfast.core.model.Limit;
+import io.holdfast.core.model.LockName;
+import io.holdfast.etcd.v1.Sender;
+import io.holdfast.etcd.v1.Turn;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Keys with a lease that were plain data before the upgrade to feature level 9. */
+class DormantKeysTest {
+    private final EtcdTable store = new EtcdTable(8);
+
+    @BeforeEach
+    void grantLeases() {
+        List.of(10L, 11L, 12L).forEach(id -> store.grant(id, 60));
+    }
+
+    private void upgrade() {
+        store.apply(new Command.RaiseFeatureLevel(FeatureLevel.CLOSED_GATES));
+        store.restart();
+    }
+
+    private String holder(String lock) {
+        return store.holders(lock).getFirst().owner().toString();
+    }
+
+    @Test
+    void a_key_gets_its_lock_before_another_protocol_does() {
+        store.run(put("leader", "pg1", 10));
+        store.run(put("job/b", "", 11));
+        store.run(put("job/0a", "", 10));
+        long bytes = store.table.bytes();
+        upgrade();
+        assertThat(store.table.bytes()).isEqualTo(bytes);
+
+        store.apply(store.acquire("leader", "java"), store.acquire("job", "java"));
+
+        assertThat(List.of(holder("leader"), holder("job"))).containsExactly("etcd-key:a", "etcd:b");
+        store.run(revoke(11));
+        assertThat(holder("job")).isEqualTo("etcd:0a");
+        assertThat(store.table.conflicts(9)).isEmpty();
+        store.run(revoke(10));
+        assertThat(List.of(holder("leader"), holder("job"))).containsOnly("java");
+    }
+
+    @Test
+    void a_renewal_makes_a_key_a_hold_if_the_store_has_room() {
+        store.run(put("leader", "pg1", 10));
+        IntStream.range(0, 20).forEach(i -> store.run(put("large/" + i, "x".repeat(250_000), 0)));
+        store.apply(new Command.SetLimit(Limit.STORE_MIB, 16, store.request()));
+        upgrade();
+
+        store.run(keepAlive(10));
+        assertThat(store.table.lockCount()).isZero();
+        store.apply(new Command.SetLimit(Limit.STORE_MIB, 64, store.request()));
+        store.run(keepAlive(10));
+
+        assertThat(store.holders("leader").getFirst().terms().value()).isEqualTo("pg1");
+    }
+
+    @Test
+    void a_principal_without_the_permission_for_the_lock_still_renews_and_deletes_its_key() {
+        Sender shop = sender("shop", "web/");
+        store.run(grantCommand(13, 60).setSender(shop));
+        store.run(put("web/d", "", 13).setSender(shop));
+        upgrade();
+
+        assertThat(List.of(keepAlive(13), keepAlive(13), delete("web/d")))
+                .allSatisfy(it ->
+                        assertThat(store.run(it.setSender(shop)).getError()).isEmpty());
+    }
+
+    @Test
+    void a_key_beside_a_holder_is_reported_until_one_of_them_ends() {
+        store.apply(store.acquire("leader", "java"));
+        store.run(put("leader", "pg1", 10));
+
+        upgrade();
+
+        assertThat(store.table.conflicts(9)).containsExactly(new LockName("leader"));
+        assertThat(store.run(put("leader", "pg2", 11)).getError()).contains("another client");
+        store.apply(store.acquire("leader", "later"), store.release("leader", "java"));
+        assertThat(holder("leader")).isEqualTo("etcd-key:a");
+        assertThat(store.table.conflicts(9)).isEmpty();
+    }
+
+    @Test
+    void a_new_queue_key_behind_a_key_in_conflict_gets_a_gate() {
+        store.apply(store.acquire("job", "java"));
+        store.run(put("job/a", "", 10));
+        upgrade();
+
+        Turn waiting = store.run(enqueue("job", 11, 1), Turn.parser());
+        store.run(revoke(10));
+
+        assertThat(store.run(check("job", waiting), Turn.parser()).getToken()).isZero();
+        assertThat(store.keys("job/")).hasSize(2).endsWith("job/b");
+    }
+
+    @Test
+    void a_key_beside_a_semaphore_is_reported_and_gets_the_lock_after_it() {
+        HoldTerms permit = new HoldTerms(new HoldMode.Permits(1, 2));
+        store.apply(store.acquire("pool", "java", permit));
+        store.run(put("pool", "", 10));
+        upgrade();
+        store.run(keepAlive(10));
+        assertThat(store.table.conflicts(9)).containsExactly(new LockName("pool"));
+
+        store.apply(store.release("pool", "java"), store.acquire("pool", "later", permit));
+
+        assertThat(holder("pool")).isEqualTo("etcd-key:a");
+        assertThat(store.table.conflicts(9)).isEmpty();
+    }
+
+    @Test
+    void the_upgrade_removes_the_ids_of_owners_from_gates() {
+        store.apply(store.acquire("job", "password"));
+        store.run(createIfMissing("job", 10));
+        store.run(createIfMissing("job/b", 11));
+        assertThat(store.read("job").toString()).contains("password");
+
+        upgrade();
+
+        assertThat(store.read("job").toString()).doesNotContain("password").contains("holdfast:hidden-");
+    }
+}
