@@ -266,11 +266,7 @@ final class KeyCommands {
     }
 
     private static long cursor(String argument) {
-        try {
-            return Long.parseUnsignedLong(argument);
-        } catch (NumberFormatException e) {
-            throw new CommandException("ERR invalid cursor");
-        }
+        return RedisNumbers.unsigned(argument).orElseThrow(() -> new CommandException("ERR invalid cursor"));
     }
 
     private record ScanOptions(long count, String pattern, String type) {

@@ -1,12 +1,14 @@
 package io.holdfast.redis.script;
 
 import io.holdfast.redis.script.LuaFunction.Body;
+import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -347,11 +349,8 @@ final class LuaLibrary {
         if (base < 2 || base > 36) {
             throw a.bad(1, "base out of range");
         }
-        try {
-            return list((double) Long.parseLong(a.copiedString(0, 3).strip().toLowerCase(Locale.ROOT), base));
-        } catch (NumberFormatException e) { // not a number: nil
-            return list((Object) null);
-        }
+        OptionalLong number = RedisNumbers.signed(a.copiedString(0, 3).strip().toLowerCase(Locale.ROOT), base);
+        return number.isPresent() ? list((double) number.getAsLong()) : list((Object) null);
     }
 
     private static List<@Nullable Object> unpack(LuaArguments a) {

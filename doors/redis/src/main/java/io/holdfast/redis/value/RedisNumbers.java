@@ -23,16 +23,48 @@ public final class RedisNumbers {
         if (length == start || length > 20 || (text.charAt(start) == '0' && length > 1)) {
             return OptionalLong.empty();
         }
-        for (int i = start; i < length; i++) {
-            if (text.charAt(i) < '0' || text.charAt(i) > '9') {
-                return OptionalLong.empty();
-            }
-        }
-        try {
-            return OptionalLong.of(Long.parseLong(text));
-        } catch (NumberFormatException e) { // more than 64 bits
+        return text.charAt(0) == '+' ? OptionalLong.empty() : signed(text, 10);
+    }
+
+    /**
+     * Reads what {@link Long#parseLong(String, int)} accepts. That method reports other texts with a stack trace, which
+     * takes a hundred times longer than the budget assumes (invariant I8).
+     *
+     * @param text the text
+     * @param radix 2 to 36
+     * @return the integer, or empty if the text is not one or has more than 64 bits
+     */
+    public static OptionalLong signed(String text, int radix) {
+        boolean isNegative = text.startsWith("-");
+        OptionalLong digits = digits(text, isNegative || text.startsWith("+") ? 1 : 0, radix);
+        long largest = isNegative ? Long.MIN_VALUE : Long.MAX_VALUE;
+        if (digits.isEmpty() || Long.compareUnsigned(digits.getAsLong(), largest) > 0) {
             return OptionalLong.empty();
         }
+        return isNegative ? OptionalLong.of(-digits.getAsLong()) : digits;
+    }
+
+    /**
+     * The same for {@link Long#parseUnsignedLong(String)}.
+     *
+     * @param text the text
+     * @return the integer, or empty if the text is not one or has more than 64 bits
+     */
+    public static OptionalLong unsigned(String text) {
+        return digits(text, text.startsWith("+") ? 1 : 0, 10);
+    }
+
+    private static OptionalLong digits(String text, int start, int radix) {
+        long value = 0;
+        for (int i = start; i < text.length(); i++) {
+            int digit = Character.digit(text.charAt(i), radix);
+            long next = value * radix + digit;
+            if (digit < 0 || Math.unsignedMultiplyHigh(value, radix) != 0 || Long.compareUnsigned(next, digit) < 0) {
+                return OptionalLong.empty();
+            }
+            value = next;
+        }
+        return start < text.length() ? OptionalLong.of(value) : OptionalLong.empty();
     }
 
     /**
