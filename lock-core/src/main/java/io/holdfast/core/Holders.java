@@ -58,9 +58,9 @@ sealed interface Holders permits Hold, Holders.Sorted {
         return isEmpty() ? null : all().getFirst();
     }
 
-    /** The first hold that has expired. Checks each hold. */
-    default @Nullable Hold firstExpired(long clockNanos) {
-        for (Hold hold : all()) {
+    /** The first hold that has expired, among those with at least this token. */
+    default @Nullable Hold firstExpired(long clockNanos, FencingToken from) {
+        for (Hold hold : this instanceof Sorted it ? it.byToken.tailMap(from).values() : all()) {
             if (hold.isExpired(clockNanos)) {
                 return hold;
             }

@@ -5,6 +5,7 @@ import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limit;
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * number of leases. Commands therefore call one of the {@code expireDue} methods for what they refer to.
  */
 final class LeaseTable {
+    private static final FencingToken FIRST_TOKEN = new FencingToken(1);
+
     private final State state;
     private final GrantOperations grants;
 
@@ -214,8 +217,9 @@ final class LeaseTable {
     void expireDue(LockName name) {
         Lock lock = state.hasDue() ? state.lock(name) : null;
         // Usually nothing is due any more. Within one entry nothing more becomes due, so one pass is enough.
+        Hold expired = null;
         while (lock != null && state.hasDue() && lock.expiredAtIndex != state.appliedIndex()) {
-            Hold expired = lock.holders.firstExpired(state.clockNanos());
+            expired = lock.holders.firstExpired(state.clockNanos(), expired == null ? FIRST_TOKEN : expired.token());
             if (expired == null) {
                 if (lock.delay != null && lock.delay.isDue(state.clockNanos())) {
                     grants.endLockDelay(lock.delay);
