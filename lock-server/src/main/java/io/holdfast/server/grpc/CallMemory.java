@@ -152,6 +152,14 @@ final class CallMemory implements ServerInterceptor {
         };
     }
 
+    /**
+     * Responses on a stream of calls count as ordinary ones, also those to calls that keep a lock. These calls can
+     * therefore exceed the ordinary account, but only by the size of their own.
+     */
+    private boolean hasNoReserve() {
+        return ordinary.used().get() >= ordinary.maxBytes() + keeping.maxBytes();
+    }
+
     private Account accountOf(MethodDescriptor<?, ?> method) {
         if (ordinary.isFull() && method.getFullMethodName().startsWith(DoorEndpoint.SERVICE_PREFIX)) {
             return doorReserve;
@@ -234,7 +242,7 @@ final class CallMemory implements ServerInterceptor {
             }
             setRequestBytes(0);
             int bytes = type == MethodType.SERVER_STREAMING ? 0 : ((MessageLite) response).getSerializedSize();
-            if (type == MethodType.UNARY && bytes > SMALL_RESPONSE_BYTES && account.isFull()) {
+            if (type == MethodType.UNARY && bytes > SMALL_RESPONSE_BYTES && (account.isFull() || hasNoReserve())) {
                 refuse(ErrorReason.OUTCOME_UNKNOWN);
                 return;
             }

@@ -41,6 +41,11 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
     /** Clients accept messages of 4 MiB by default, and a single answer can have 2 MiB. */
     private static final int MAX_MESSAGE_BYTES = 1 << 20;
 
+    /**
+     * {@link CallMemory} counts an answer only when it is sent, so few bytes may wait for further ones (invariant I8).
+     */
+    private static final int MAX_COLLECTED_BYTES = 32 << 10;
+
     private static final Context.Key<Metadata> HEADERS = Context.key("holdfast-stream-headers");
     private static final Context.Key<Attributes> CONNECTION = Context.key("holdfast-stream-connection");
 
@@ -99,6 +104,7 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
         private final Context context = Context.current();
         private final Map<Long, LocalCall<?, ?>> calls = new ConcurrentHashMap<>();
         private final Queue<CallAnswers.Answer> answers = new ArrayDeque<>();
+        private long answerBytes;
         private boolean isSendPlanned;
         private boolean isReading = true;
         private boolean isClientDone;
@@ -157,6 +163,10 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
 
         private synchronized void send(CallAnswers.Answer answer) {
             answers.add(answer);
+            answerBytes += answer.getSerializedSize();
+            if (answerBytes > MAX_COLLECTED_BYTES) {
+                flush();
+            }
             if (!isSendPlanned) {
                 isSendPlanned = true;
                 sender.execute(this::sendAll);
@@ -165,6 +175,12 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
 
         private synchronized void sendAll() {
             isSendPlanned = false;
+            flush();
+            proceed();
+        }
+
+        private void flush() {
+            answerBytes = 0;
             CallAnswers.Builder message = CallAnswers.newBuilder();
             int bytes = 0;
             for (CallAnswers.Answer answer = answers.poll(); answer != null; answer = answers.poll()) {
@@ -177,7 +193,6 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
                 bytes += size;
             }
             send(message);
-            proceed();
         }
 
         private void send(CallAnswers.Builder message) {

@@ -21,6 +21,7 @@ import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.CallAnswers;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.Calls;
+import io.holdfast.v1.GiveUpAllRequest;
 import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.RenewRequest;
@@ -30,6 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -106,6 +108,49 @@ class CallMemoryTest {
         unread.forEach(call -> call.cancel("the client leaves", null));
         await().until(() -> door.door.callBytes() == 0);
         assertThat(listOrError()).isEqualTo("locks: 100");
+    }
+
+    @Test
+    void small_calls_with_large_responses_cannot_exceed_the_limit() {
+        AcquireAllRequest.Builder set = Requests.acquireAll("A");
+        for (int i = 0; i < 32; i++) {
+            set.addWantsBuilder().setName("lock-" + i).setTerms(large("any").getTerms());
+        }
+        assertThat(door.locks().acquireAll(set.build()).hasGranted()).isTrue();
+        GiveUpAllRequest.Builder giveUp = GiveUpAllRequest.newBuilder()
+                .setOwner(set.getOwner())
+                .setTag(set.getTag())
+                .addAllNames(List.of("lock-0", "lock-1"));
+        Calls.Builder calls = Calls.newBuilder();
+        for (int i = 1; i <= 200; i++) {
+            calls.addCallsBuilder()
+                    .setNumber(i)
+                    .setMethod(LockServiceGrpc.getGiveUpAllMethod().getFullMethodName())
+                    .setRequest(giveUp.build().toByteString());
+        }
+
+        List<CallAnswers.Answer> answers = new CopyOnWriteArrayList<>();
+        ClientCall<Calls, CallAnswers> stream =
+                door.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
+        stream.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(CallAnswers message) {
+                        answers.addAll(message.getAnswersList());
+                    }
+                },
+                new Metadata());
+        stream.request(Integer.MAX_VALUE);
+
+        stream.sendMessage(calls.build());
+
+        await().atMost(Duration.ofSeconds(60)).until(() -> answers.size() == 200);
+        assertThat(answers)
+                .as("responses of 128 KiB that the node has kept at once")
+                .filteredOn(it -> it.getError().isEmpty())
+                .hasSizeBetween(1, 100);
+        stream.cancel("the client leaves", null);
+        await().until(() -> door.door.callBytes() == 0);
     }
 
     @Test
