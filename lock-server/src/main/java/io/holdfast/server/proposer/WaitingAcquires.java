@@ -25,7 +25,14 @@ final class WaitingAcquires {
 
     private static final long REQUEST_FACTOR = 2;
 
-    private record Key(LeaseOwner owner, LockName name) {}
+    /** Comparable, because clients can choose names with equal hash codes, and the map then needs a tree. */
+    private record Key(LeaseOwner owner, LockName name) implements Comparable<Key> {
+        @Override
+        public int compareTo(Key other) {
+            int byOwner = owner.compareTo(other.owner);
+            return byOwner != 0 ? byOwner : name.compareTo(other.name);
+        }
+    }
 
     private final RequestTimer timer;
 
