@@ -179,13 +179,22 @@ public final class LockTable {
     }
 
     /**
-     * Tells whether a command of a keyspace looks like the renewal or release of a lock by its holder. Changes nothing.
+     * Tells whether a command renews a hold or session that exists, or is a command of a keyspace that looks like the
+     * renewal or release of a lock by its holder. Changes nothing.
      *
      * @param command the command
-     * @return whether it does
+     * @return whether it is
      */
-    public boolean isFromHolder(Command.OnKeyspace command) {
-        return keyspaceOf(command).isFromHolder(command.command());
+    public boolean isFromHolder(Command command) {
+        return switch (command) {
+            case Command.OnKeyspace on -> keyspaceOf(on).isFromHolder(on.command());
+            case Command.RenewSessions it -> it.sessions().stream().anyMatch(id -> state.sessions.get(id) != null);
+            case Command.RenewHold it -> {
+                Lock lock = state.lock(it.name());
+                yield lock != null && lock.holders.of(it.owner()) != null;
+            }
+            default -> false;
+        };
     }
 
     /**

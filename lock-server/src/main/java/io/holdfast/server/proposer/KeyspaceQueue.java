@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * another one by one command per turn. The commands of one client keep their order. Clients whose next command renews
  * or releases a lock have a line of their own, which gets every second turn.
  */
-final class KeyspaceQueue {
+final class KeyspaceQueue implements OperationQueue {
     /** The fewest commands that an entry takes, however many were deferred before. */
     private static final int MIN_WINDOW = 16;
 
@@ -33,6 +33,7 @@ final class KeyspaceQueue {
     private final SequencedMap<Object, ClientCommands> holders = new LinkedHashMap<>();
     private final SequencedMap<Object, ClientCommands> others = new LinkedHashMap<>();
     private int size;
+    private long bytes;
     private boolean isHoldersTurn;
     private boolean startsWithHolders;
 
@@ -41,8 +42,14 @@ final class KeyspaceQueue {
 
     private int taken;
 
-    int size() {
+    @Override
+    public int size() {
         return size;
+    }
+
+    @Override
+    public long bytes() {
+        return bytes;
     }
 
     /** {@return whether no other command of the same client waits} */
@@ -56,12 +63,14 @@ final class KeyspaceQueue {
             client = others.computeIfAbsent(write.client(), it -> new ClientCommands());
         }
         client.commands.add(write);
+        bytes += write.bytes();
         size++;
     }
 
     /** Starts the next entry. The lines take turns at its first place, which is the only one that is sure to run. */
     void startEntry() {
-        startsWithHolders = !startsWithHolders;
+        // An entry without a keyspace command is no turn. Otherwise one line could get only such entries.
+        startsWithHolders ^= taken > 0;
         isHoldersTurn = startsWithHolders;
         taken = 0;
     }
@@ -70,15 +79,16 @@ final class KeyspaceQueue {
         return others.isEmpty() || (isHoldersTurn && !holders.isEmpty()) ? holders : others;
     }
 
-    /** {@return the next command for this entry; null if there is none} */
-    PendingOperation.@Nullable Write peek() {
+    @Override
+    public PendingOperation.@Nullable Write peek() {
         return size == 0 || taken >= window
                 ? null
                 : line().firstEntry().getValue().commands.element();
     }
 
     /** Removes the command that {@link #peek} has returned. Its client goes to the end of the line. */
-    PendingOperation.Write remove() {
+    @Override
+    public PendingOperation.Write remove() {
         Map.Entry<Object, ClientCommands> first = line().pollFirstEntry();
         ClientCommands client = first.getValue();
         PendingOperation.Write write = client.commands.remove();
@@ -88,6 +98,7 @@ final class KeyspaceQueue {
         }
         isHoldersTurn = !isHoldersTurn;
         size--;
+        bytes -= write.bytes();
         taken++;
         return write;
     }
@@ -98,7 +109,7 @@ final class KeyspaceQueue {
      * @param deferred the commands in the order of the entry
      * @param isFromHolder tells whether a command renews or releases a lock
      */
-    void entryApplied(List<PendingOperation.Write> deferred, Predicate<Command.OnKeyspace> isFromHolder) {
+    void entryApplied(List<PendingOperation.Write> deferred, Predicate<Command> isFromHolder) {
         window =
                 Math.clamp(2L * (deferred.isEmpty() ? window : taken - deferred.size()), MIN_WINDOW, Integer.MAX_VALUE);
         for (PendingOperation.Write write : deferred.reversed()) {
@@ -110,6 +121,7 @@ final class KeyspaceQueue {
             client.isFirstExamined = false;
             others.putFirst(write.client(), client);
             size++;
+            bytes += write.bytes();
         }
         // Without a backlog, the next entry takes all commands anyway.
         if (!deferred.isEmpty() || size > Math.min(window, BACKLOG)) {
@@ -117,15 +129,14 @@ final class KeyspaceQueue {
         }
     }
 
-    private void moveHoldersAhead(Predicate<Command.OnKeyspace> isFromHolder) {
+    private void moveHoldersAhead(Predicate<Command> isFromHolder) {
         Iterator<Map.Entry<Object, ClientCommands>> line = others.entrySet().iterator();
         while (line.hasNext()) {
             Map.Entry<Object, ClientCommands> next = line.next();
             ClientCommands client = next.getValue();
             if (!client.isFirstExamined) {
                 client.isFirstExamined = true;
-                if (isFromHolder.test(
-                        (Command.OnKeyspace) client.commands.element().command())) {
+                if (isFromHolder.test(client.commands.element().command())) {
                     holders.put(next.getKey(), client);
                     line.remove();
                 }
@@ -133,12 +144,13 @@ final class KeyspaceQueue {
         }
     }
 
-    /** Moves all commands to a list. */
-    void drainTo(List<PendingOperation> all) {
+    @Override
+    public void drainTo(List<PendingOperation> all) {
         holders.values().forEach(client -> all.addAll(client.commands));
         others.values().forEach(client -> all.addAll(client.commands));
         holders.clear();
         others.clear();
         size = 0;
+        bytes = 0;
     }
 }

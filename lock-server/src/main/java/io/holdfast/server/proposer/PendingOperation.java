@@ -10,6 +10,11 @@ import java.util.function.Function;
 
 /** An operation that waits for a log entry: a command that becomes part of it, or a read that is answered after it. */
 sealed interface PendingOperation {
+    /** {@return its size in a log entry} */
+    default int bytes() {
+        return 0;
+    }
+
     /** Ends the operation without an answer. */
     void fail(NoAnswerException failure);
 

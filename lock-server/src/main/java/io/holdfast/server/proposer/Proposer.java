@@ -450,13 +450,14 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         updateFeatureLevel(table);
         InFlightEntry own;
         boolean isLeader;
+        List<PendingOperation> refused = List.of();
         lock.lock();
         try {
             nextDeadlineNanos = table.nextDeadlineNanos();
             isLeader = clock != null;
             // Before the entry ends, because its end starts the next one.
             if (inFlight != null && inFlight.proposalId == entry.proposalId()) {
-                inbox.entryApplied(
+                refused = inbox.entryApplied(
                         inFlight.isOverdue ? List.of() : deferred(inFlight.batch, applied), table::isFromHolder);
             }
             own = takeInFlight(entry.proposalId());
@@ -472,6 +473,11 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         }
         if (own != null) {
             expect(deliveries.size());
+        }
+        if (!refused.isEmpty()) {
+            NoAnswerException full = new NoAnswerException(
+                    Why.OVERLOADED, "queue full: too many renewals of locks that are not held; try again later");
+            refused.forEach(renewal -> deliveries.add(() -> renewal.fail(full)));
         }
         if (!deliveries.isEmpty()) {
             answers.execute(() -> deliveries.forEach(Runnable::run));

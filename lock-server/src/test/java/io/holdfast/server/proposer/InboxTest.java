@@ -1,0 +1,135 @@
+package io.holdfast.server.proposer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.core.command.Command;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.LockName;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class InboxTest {
+    private static final int MAX_COMMANDS = 16;
+    private static final int MAX_BYTES = 4_096;
+    private static final int MAX_QUEUED = 64;
+    private static final ProposerConfig CONFIG = new ProposerConfig(
+            Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO, MAX_COMMANDS, MAX_BYTES, MAX_QUEUED);
+
+    private static final Command HELD = renewal("held");
+    private static final Command NOT_HELD = renewal("not-held");
+    private static final Command OTHER = new Command.RaiseFeatureLevel(1);
+    private static final Command ON_KEYSPACE = new Command.OnKeyspace("redis", new Bytes("x"));
+    private static final List<Command> KINDS = List.of(HELD, NOT_HELD, OTHER, ON_KEYSPACE);
+
+    private Inbox inbox = new Inbox(CONFIG);
+
+    private static Command renewal(String name) {
+        return new Command.RenewHold(new LeaseOwner.OneShot("owner"), new LockName(name), Optional.empty(), 0);
+    }
+
+    private static PendingOperation.Write write(Command command, int bytes) {
+        return new PendingOperation.Write(command, bytes, Duration.ZERO, "client", new CompletableFuture<>());
+    }
+
+    private void offer(Command command, int bytes, int count) {
+        Stream.generate(() -> write(command, bytes)).limit(count).forEach(inbox::offer);
+    }
+
+    private List<PendingOperation> entryApplied() {
+        return inbox.entryApplied(List.of(), HELD::equals);
+    }
+
+    private List<Command> nextEntry() {
+        return inbox.takeBatch().stream()
+                .map(it -> ((PendingOperation.Write) it).command())
+                .toList();
+    }
+
+    @Test
+    void whatever_arrives_an_operation_waits_at_most_five_entries_for_itself_and_for_each_one_ahead() {
+        for (int seed = 0; seed < 100; seed++) {
+            Random random = new Random(seed);
+            inbox = new Inbox(CONFIG);
+            int[] rates = random.ints(KINDS.size(), 0, 7).map(it -> 1 << it).toArray();
+            int[] sizes = random.ints(KINDS.size(), 0, 14).map(it -> 1 << it).toArray();
+            Map<PendingOperation, Long> lastEntry = new HashMap<>();
+            for (int entry = 0; entry < 100; entry++) {
+                for (int kind = 0; kind < KINDS.size(); kind++) {
+                    for (int i = random.nextInt(rates[kind] + 1); i > 0; i--) {
+                        PendingOperation.Write write = write(KINDS.get(kind), 1 + random.nextInt(sizes[kind]));
+                        if (inbox.offer(write)) {
+                            long ahead = lastEntry.keySet().stream()
+                                    .filter(it -> isSameKind(it, write))
+                                    .count();
+                            lastEntry.put(write, entry + 5 * (ahead + 1));
+                        }
+                    }
+                }
+                entryApplied().forEach(lastEntry::remove);
+                List<PendingOperation> batch = inbox.takeBatch();
+                batch.forEach(lastEntry::remove);
+
+                assertThat(batch).hasSizeLessThanOrEqualTo(MAX_COMMANDS);
+                assertThat(batch.size() == 1
+                                || batch.stream()
+                                                .mapToInt(PendingOperation::bytes)
+                                                .sum()
+                                        <= MAX_BYTES)
+                        .isTrue();
+                assertThat(lastEntry.values().stream().min(Long::compare).orElse(Long.MAX_VALUE))
+                        .as("seed %d: the earliest entry that an operation was promised", seed)
+                        .isGreaterThan(entry + 1);
+            }
+        }
+    }
+
+    private static boolean isSameKind(PendingOperation one, PendingOperation.Write other) {
+        return ((PendingOperation.Write) one).command().getClass()
+                == other.command().getClass();
+    }
+
+    @Test
+    void a_command_that_needs_a_whole_entry_gets_the_next_one_beside_renewals() {
+        offer(OTHER, MAX_BYTES + 1, 1);
+        offer(HELD, 10, 1);
+        assertThat(nextEntry()).containsExactly(HELD);
+
+        offer(HELD, 10, 1);
+
+        assertThat(nextEntry()).containsExactly(OTHER);
+        assertThat(nextEntry()).containsExactly(HELD);
+    }
+
+    @Test
+    void renewals_leave_a_quarter_of_an_entry_to_other_commands_and_use_what_remains() {
+        offer(HELD, 10, MAX_QUEUED);
+        offer(OTHER, 10, 5);
+
+        assertThat(nextEntry()).filteredOn(OTHER::equals).hasSize(4);
+        assertThat(nextEntry()).hasSize(MAX_COMMANDS).filteredOn(OTHER::equals).hasSize(1);
+    }
+
+    @Test
+    void renewals_of_holds_that_do_not_exist_take_neither_the_place_nor_the_room_of_others() {
+        offer(NOT_HELD, 10, MAX_QUEUED - 1);
+        offer(HELD, 10, 1);
+        offer(OTHER, 10, MAX_COMMANDS);
+
+        List<PendingOperation> refused = entryApplied();
+
+        assertThat(nextEntry()).startsWith(HELD).doesNotContain(NOT_HELD);
+        assertThat(inbox.offer(write(HELD, 10))).isTrue();
+        List<PendingOperation> all = new ArrayList<>(refused);
+        all.addAll(inbox.takeAll());
+        assertThat(all).as("each one is refused or still waits").hasSize(MAX_QUEUED + 1);
+    }
+}
