@@ -119,6 +119,18 @@ class LeaderValuesTest {
     }
 
     @Test
+    void a_gate_does_not_keep_the_data_of_a_part_of_a_multi_that_has_failed_earlier() {
+        campaign("plain", "java", "a:1");
+        assertThat(tryPlain("b:1")).isEqualTo(NODE_EXISTS);
+
+        client.multi(List.of(
+                WireClient.createOp("/job", EPHEMERAL),
+                Op.create("/plain", "a:1".getBytes(UTF_8), ZooDefs.Ids.OPEN_ACL_UNSAFE, EPHEMERAL)));
+
+        assertThat(client.data("/plain")).isEqualTo(PSEUDONYM_OF_JAVA);
+    }
+
+    @Test
     void the_gate_of_a_plain_node_is_created_again_for_a_new_value() {
         campaign("plain", "java", "a:1");
         assertThat(tryPlain("b:1")).isEqualTo(NODE_EXISTS);

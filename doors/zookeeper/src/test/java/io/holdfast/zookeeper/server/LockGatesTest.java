@@ -168,6 +168,19 @@ class LockGatesTest {
     }
 
     @Test
+    void a_revocation_does_not_use_up_the_watch_of_a_client_that_waits_for_a_plain_node() {
+        client.create("/job/1", EPHEMERAL);
+        WireClient next = WireClient.of(node);
+        next.watch("/job/1");
+
+        node.apply(
+                new Command.Revoke(new LockName("job/1"), holder("job/1").token(), node.request(), 1, "test", "ops"));
+        node.pass(Duration.ofNanos(1));
+
+        assertThat(next.takeEvents()).containsExactly("NodeDeleted /job/1");
+    }
+
+    @Test
     void a_node_gets_a_gate_also_if_the_other_client_is_not_directly_before_it() {
         node.acquire("job", "java");
         String first = client.create("/job/lock-", EPHEMERAL_SEQUENTIAL);

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
  * {@code -Dholdfast.seed} the seed of the first, and {@code -Dholdfast.level} the feature level.
  */
 class RecipeHistoriesTest {
-    private static final int HISTORIES = Integer.getInteger("holdfast.histories", 500);
+    private static final int HISTORIES =
+            Integer.getInteger("holdfast.histories", Boolean.getBoolean("holdfast.nightly") ? 10_000 : 200);
     private static final int FIRST_SEED = Integer.getInteger("holdfast.seed", 0);
     private static final int LEVEL = Integer.getInteger("holdfast.level", FeatureLevel.NEWEST);
 

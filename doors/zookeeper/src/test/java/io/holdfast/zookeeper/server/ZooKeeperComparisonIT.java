@@ -170,10 +170,33 @@ class ZooKeeperComparisonIT {
                     }
                 }
             }
+            addMzxids(clients.getFirst());
             close(0);
             clients.get(1).call(OpCode.closeSession);
             clients.get(1).disconnect();
             return lines;
+        }
+
+        /** Compares the mzxid of plain nodes exactly, and that of a queue by its order while nodes leave it. */
+        private void addMzxids(WireClient client) {
+            for (String name : List.of("/a", "/a/b", "/größe")) {
+                String path = requests.root() + name;
+                lines.add(name + " mzxid="
+                        + (client.exists(path) ? step(client.stat(path).getMzxid()) : "none"));
+            }
+            String parent = client.create(requests.root() + "/queue", CreateMode.PERSISTENT);
+            List<String> queue = new ArrayList<>();
+            while (queue.size() < 4) {
+                queue.add(client.create(parent + "/lock-", CreateMode.EPHEMERAL_SEQUENTIAL));
+            }
+            while (queue.size() > 1) {
+                List<Long> mzxids =
+                        queue.stream().map(it -> client.stat(it).getMzxid()).toList();
+                int leaving = random.nextInt(queue.size() - 1);
+                client.delete(queue.remove(leaving));
+                lines.add("sorted=" + mzxids.equals(mzxids.stream().sorted().toList()) + " successor="
+                        + Long.compare(client.stat(queue.get(leaving)).getMzxid(), mzxids.get(leaving)));
+            }
         }
 
         private WireClient open() throws Exception {
@@ -235,7 +258,7 @@ class ZooKeeperComparisonIT {
                     };
         }
 
-        /** Leaves out the mzxid of an ephemeral node, which a grant raises to its token. */
+        /** Leaves out the mzxid of an ephemeral node, which can be a token. {@link #addMzxids} compares those. */
         private String shown(@Nullable Stat stat) {
             return stat == null
                     ? ""
