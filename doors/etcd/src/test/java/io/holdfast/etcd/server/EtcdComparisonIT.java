@@ -76,14 +76,16 @@ class EtcdComparisonIT {
                     .ignoreExceptions()
                     .until(() -> real.http("/health").getResponseCode() == 200);
             for (long seed = SEED + (protocol == Protocol.GRPC ? 0 : 1); seed < SEED + SEQUENCES; seed += 2) {
-                compare(new Sequence(real, seed), new Sequence(ours, seed), seed);
+                // A restart takes longer as the history grows.
+                Runnable restart = seed < SEED + 100 || seed % 100 < 2 ? node::restart : () -> {};
+                compare(new Sequence(real, seed), new Sequence(ours, seed), seed, restart);
             }
         } finally {
             etcd.destroyForcibly().waitFor();
         }
     }
 
-    private static void compare(Sequence real, Sequence ours, long seed) {
+    private static void compare(Sequence real, Sequence ours, long seed, Runnable restart) {
         List<Function<Sequence, JsonElement>> steps = new ArrayList<>(List.of(Sequence::start));
         for (int i = 0; i < REQUESTS; i++) {
             steps.add(Sequence::next);
@@ -94,6 +96,7 @@ class EtcdComparisonIT {
             assertThat(step.apply(ours))
                     .as(() -> "seed " + seed + ", after " + String.join("\n", ours.sent))
                     .isEqualTo(expected);
+            restart.run();
         }
     }
 

@@ -111,6 +111,11 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
         apply();
     }
 
+    /** Saves and loads the whole store. */
+    synchronized void restart() {
+        store.restart();
+    }
+
     synchronized int waiters() {
         return store.table.waiterCount();
     }
