@@ -4,15 +4,29 @@ import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 
 /** Tells what a gate shows of the client that it stands for. */
 public final class GateValues {
+    /** An upper estimate of what one character of a value counts for in a keyspace. */
+    private static final long BYTES_PER_CHAR = 8;
+
     private GateValues() {}
 
     /**
-     * {@return the value that a holder publishes; otherwise {@code holdfast:} and a name} The name is a pseudonym also
-     * in a cluster without permissions, because the gate and its history outlast a change of that.
+     * Returns the value that a holder publishes, or else its {@link #pseudonym}. No request can be refused when a leader
+     * changes, so a full store shows the pseudonym too (invariant I8).
+     *
+     * @param other the client
+     * @param freeBytes by how much the keyspace can still grow
+     * @return the text
      */
-    public static String of(Participant other) {
-        return other.value().isEmpty()
-                ? "holdfast:" + other.owner().map(OwnerPseudonyms::of).orElse(other.name())
-                : other.value();
+    public static String of(Participant other, long freeBytes) {
+        boolean isShown = !other.value().isEmpty() && BYTES_PER_CHAR * other.value().length() <= freeBytes;
+        return isShown ? other.value() : pseudonym(other);
+    }
+
+    /**
+     * {@return {@code holdfast:} and a name for a client} The name hides the id also in a cluster without permissions,
+     * because a gate outlasts a change of that.
+     */
+    public static String pseudonym(Participant other) {
+        return "holdfast:" + other.owner().map(OwnerPseudonyms::of).orElse(other.name());
     }
 }

@@ -87,22 +87,20 @@ final class KeyGates {
                 .filter(it -> role == Role.SINGLE_GATE || !LockKeyNames.isQueueKey(it));
     }
 
-    /** No request can be refused when a leader changes, so a full store shows its name instead of its value. */
     private ByteString valueOf(Participant other) {
-        boolean fits = 8L * other.value().length() <= locks.freeBytes();
-        return ByteString.copyFromUtf8(GateValues.of(fits ? other : new Participant("", other.owner(), "")));
+        return ByteString.copyFromUtf8(GateValues.of(other, locks.freeBytes()));
     }
 
     /** Shows the current leader of a lock in the gates that observers take for the leader. */
     void showLeader(String lock, KeyWrites writes) {
         StoredKeyValue single = state.key(lock);
         if (single != null && single.getRole() == Role.SINGLE_GATE) {
-            leaderShownBy(lock, Role.SINGLE_GATE).ifPresent(leader -> show(lock, leader, writes));
+            leaderShownBy(lock, Role.SINGLE_GATE).ifPresent(leader -> show(lock, valueOf(leader), writes));
         }
         NavigableSet<Place> gates = state.gates(lock);
         if (!gates.isEmpty()) {
             leaderShownBy(lock, Role.QUEUE_GATE)
-                    .ifPresent(leader -> show(gates.first().key(), leader, writes));
+                    .ifPresent(leader -> show(gates.first().key(), valueOf(leader), writes));
         }
     }
 
@@ -111,14 +109,13 @@ final class KeyGates {
         for (String key : state.allGates()) {
             LockName name = LockKeyNames.lockName(key, state.existing(key).getRole());
             KeyWrites writes = new KeyWrites(state, locks);
-            locks.queues().leader(name).ifPresent(it -> show(key, new Participant("", it.owner(), ""), writes));
+            locks.queues().leader(name).ifPresent(it -> show(key, ByteString.copyFromUtf8(GateValues.pseudonym(it)), writes));
             writes.publish();
         }
     }
 
-    private void show(String key, Participant other, KeyWrites writes) {
+    private void show(String key, ByteString value, KeyWrites writes) {
         StoredKeyValue gate = state.existing(key);
-        ByteString value = valueOf(other);
         if (!value.equals(gate.getKv().getValue())) {
             KeyValue.Builder kv = gate.getKv().toBuilder()
                     .setValue(value)

@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.tree;
 
+import java.util.Optional;
 import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.model.LockName;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 record GateData(ZnodeTree tree, TreeUpdate update, KeyspaceQueues queues) {
     /** {@return the data of a gate that shows no value} */
     static String pseudonym(Participant other) {
-        return ZnodePaths.toBytes(GateValues.of(new Participant(other.keyspace(), other.owner(), "")));
+        return ZnodePaths.toBytes(GateValues.pseudonym(other));
     }
 
     /**
@@ -30,16 +31,15 @@ record GateData(ZnodeTree tree, TreeUpdate update, KeyspaceQueues queues) {
         if (gate == null || leader == null) {
             return;
         }
-        String value = ZnodePaths.toBytes(GateValues.of(leader));
+        String value = ZnodePaths.toBytes(GateValues.of(leader, update.freeBytes()));
         boolean isAmbiguous =
                 leader.keyspace().equals(TreeKeyspace.ID) || value.equals(refused) || tree.mayWaitWith(lock, value);
         String data = isAmbiguous ? pseudonym(leader) : value;
-        Znode.Content old = gate.content();
-        if (data.equals(old.data())) {
+        if (data.equals(gate.content().data())) {
             return;
         }
         if (update.hasCreated(gate)) {
-            update.put(gate.with(new Znode.Content(data, old.version(), old.zxid(), old.time())));
+            replaceSilently(gate, data);
         } else if (!gate.isPlainGate()) {
             update.setDataForStore(gate, data);
         } else {
@@ -47,5 +47,19 @@ record GateData(ZnodeTree tree, TreeUpdate update, KeyspaceQueues queues) {
             update.remove(gate);
             var unused = update.add(gate.path(), Znode.Kind.GATE, 0, data, null, "");
         }
+    }
+
+    /** Replaces the data of all gates, because those of earlier feature levels can contain the id of an owner. */
+    void hideOwners() {
+        for (Znode gate : tree.gates()) {
+            Znode.Claim claim = gate.claim();
+            Optional<LockName> lock = claim != null ? Optional.of(claim.lock()) : LockNodeNames.lockAt(gate.path());
+            lock.flatMap(queues::leader).ifPresent(leader -> replaceSilently(gate, pseudonym(leader)));
+        }
+    }
+
+    private void replaceSilently(Znode gate, String data) {
+        Znode.Content old = gate.content();
+        update.put(gate.with(new Znode.Content(data, old.version(), old.zxid(), old.time())));
     }
 }

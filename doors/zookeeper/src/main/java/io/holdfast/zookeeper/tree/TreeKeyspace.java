@@ -252,6 +252,14 @@ public final class TreeKeyspace implements HostedKeyspace {
     }
 
     @Override
+    public void onLevelRaised(int from, int to) {
+        if (from < FeatureLevel.CLOSED_GATES && to >= FeatureLevel.CLOSED_GATES) {
+            // The lease time matters only when a node is deleted.
+            new GateData(tree, new TreeUpdate(tree, locks, 0), locks.queues()).hideOwners();
+        }
+    }
+
+    @Override
     public List<Bytes> takeMessages() {
         sessions.takeMessage(messages::add);
         if (messages.isEmpty()) {

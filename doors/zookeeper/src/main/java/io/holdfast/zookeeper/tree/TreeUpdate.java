@@ -54,6 +54,11 @@ final class TreeUpdate {
         return locks.featureLevel() >= FeatureLevel.CLOSED_GATES;
     }
 
+    /** {@return by how much the tree can still grow} */
+    long freeBytes() {
+        return locks.freeBytes();
+    }
+
     /** {@return whether this update has created a node, so that no client has seen it yet} */
     boolean hasCreated(Znode node) {
         return node.czxid() >= firstZxid;

@@ -235,6 +235,11 @@ final class ZnodeTree {
         return nodes.size();
     }
 
+    /** {@return all gates} Reads the whole tree if there are any. */
+    List<Znode> gates() {
+        return gates == 0 ? List.of() : nodes.values().stream().filter(it -> it.kind() == Znode.Kind.GATE).toList();
+    }
+
     int gateCount() {
         return gates;
     }

@@ -1,5 +1,11 @@
 package io.holdfast.zookeeper.server;
 
+import java.util.stream.IntStream;
+import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.core.model.RequestId;
+import io.holdfast.core.model.Limit;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.command.Command;
 import static io.holdfast.zookeeper.protocol.KeeperError.NODE_EXISTS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.apache.zookeeper.CreateMode.EPHEMERAL;
@@ -42,6 +48,33 @@ class LeaderValuesTest {
         var request =
                 new CreateRequest("/plain", data.getBytes(UTF_8), ZooDefs.Ids.OPEN_ACL_UNSAFE, EPHEMERAL.toFlag());
         return client.call(OpCode.create, request).error();
+    }
+
+    @Test
+    void the_upgrade_removes_the_ids_of_owners_from_gates() {
+        MemoryNode old = new MemoryNode(FeatureLevel.ZOOKEEPER);
+        WireClient waiter = WireClient.of(old);
+        waiter.create("/job", PERSISTENT);
+        old.acquire("job", "java");
+        waiter.create("/job/n_", EPHEMERAL_SEQUENTIAL);
+        assertThat(waiter.data(FIRST_GATE)).isEqualTo("holdfast:java");
+
+        old.apply(new Command.RaiseFeatureLevel(FeatureLevel.CLOSED_GATES));
+
+        assertThat(waiter.data(FIRST_GATE)).isEqualTo(PSEUDONYM_OF_JAVA);
+    }
+
+    @Test
+    void a_full_store_does_not_grow_by_the_value_of_the_next_leader() {
+        node.acquire("job", "first");
+        campaign("job", "java", "x".repeat(4_096));
+        client.create("/job/n_", EPHEMERAL_SEQUENTIAL);
+        IntStream.range(0, 150).forEach(i -> client.create("/large-" + i, PERSISTENT, "x".repeat(60_000)));
+        node.apply(new Command.SetLimit(Limit.STORE_MIB, 16, new RequestIdentity.Identified(new RequestId(1, 1), 0)));
+
+        node.release("job", "first");
+
+        assertThat(client.data(FIRST_GATE)).isEqualTo(PSEUDONYM_OF_JAVA);
     }
 
     @Test
