@@ -155,19 +155,30 @@ final class OperatorsIT {
     }
 
     @Test
-    void a_valid_backup_is_described() throws Exception {
+    void a_backup_with_right_checksums_is_refused_if_it_cannot_be_restored() throws Exception {
         TestBackup backup = new TestBackup(Files.createDirectory(folder.resolve("snapshot")));
-        Path file = Files.write(folder.resolve("sound.zip"), backup.bytes());
+        Path file = Files.write(folder.resolve("no-state.zip"), backup.bytes());
+
+        assertThat(holdfast("backup", "verify", file.toString())).satisfies(it -> {
+            assertThat(it.code()).isEqualTo(1);
+            assertThat(it.err()).contains(file + ": its files are not a snapshot");
+        });
+    }
+
+    @Test
+    void a_valid_backup_is_described() throws Exception {
+        Path file = Path.of("../lock-server/src/test/resources/released/569ade5-format-4/backup.zip")
+                .toAbsolutePath();
 
         assertThat(holdfast("backup", "verify", file.toString()).out())
                 .startsWith("backup     " + file
-                        + " is complete and undamaged\nmade at    2026-03-01T12:00:00Z by Holdfast 1.2.3")
-                .contains("\nindex      42, term 3\ndigest     " + TestBackup.DIGEST + "\n");
+                        + " is complete and undamaged\nmade at    2026-12-26T13:12:01.195707972Z by Holdfast ")
+                .contains("\nindex      93, term 2\ndigest     1dd81a5e873e9478\n");
         assertThat(holdfast("backup", "verify", file.toString(), "-o", "json")).satisfies(it -> {
             assertThat(it.code()).isZero();
             assertThat(it.out())
-                    .contains("\"cluster\":\"test\",\"term\":\"3\",\"index\":\"42\"")
-                    .contains("\"lastToken\":\"2752512\",\"featureLevel\":1,\"digest\":\"0123456789abcdef\"");
+                    .contains("\"cluster\":\"released\",\"term\":\"2\",\"index\":\"93\"")
+                    .contains("\"lastToken\":\"2883584\",\"featureLevel\":4,\"digest\":\"1dd81a5e873e9478\"");
         });
     }
 

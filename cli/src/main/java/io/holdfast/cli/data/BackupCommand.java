@@ -160,10 +160,11 @@ public final class BackupCommand extends ClientCommand {
     /** {@code holdfast backup verify}. */
     @Command(
             name = "verify",
-            description = "Checks that a backup is complete and undamaged.",
+            description = "Checks that a backup is undamaged and can be restored.",
             footer = {
                 "",
-                "Needs no cluster. Exit code: 0 complete and undamaged, 1 damaged, 2 there is no such file.",
+                "Needs no cluster. Loads the state as a restore does, in the temporary folder.",
+                "Exit code: 0 complete and undamaged, 1 damaged, 2 there is no such file, or it cannot be loaded here.",
                 "",
                 "Examples:",
                 "  holdfast backup verify /backups/locks-monday.zip"

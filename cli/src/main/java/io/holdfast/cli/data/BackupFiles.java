@@ -51,6 +51,26 @@ final class BackupFiles {
             throw new CommandFailure(ExitCode.NO, "BACKUP_UNUSABLE", "FILE", String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw CommandFailure.usage("FILE", backup + " cannot be read: " + e.getMessage());
+        } catch (OutOfMemoryError e) {
+            // The state is garbage by now. The exit code must not say that the backup is damaged.
+            throw CommandFailure.usage(
+                    "FILE",
+                    backup + " cannot be loaded: its state does not fit into the heap of this command ("
+                            + ByteSize.text(Runtime.getRuntime().maxMemory())
+                            + "); give it the heap of a node, for example with JAVA_TOOL_OPTIONS=-Xmx2g");
+        }
+    }
+
+    private static BackupManifest load(Path backup) throws UnusableBackupException {
+        try {
+            return BackupRestorer.verify(backup);
+        } catch (UnusableBackupException e) {
+            throw e;
+        } catch (IOException e) {
+            throw CommandFailure.usage(
+                    "FILE",
+                    backup + " cannot be loaded in the temporary folder " + System.getProperty("java.io.tmpdir") + ": "
+                            + e.getMessage());
         }
     }
 
@@ -86,7 +106,7 @@ final class BackupFiles {
 
     static ExitCode verify(Path backup, OutputOptions output) {
         return with(backup, () -> {
-            BackupManifest manifest = BackupReader.verify(backup);
+            BackupManifest manifest = load(backup);
             BackupManifest.Facts facts = manifest.facts();
             long bytes = Files.size(backup);
             JsonObject json = new JsonObject()

@@ -7,11 +7,14 @@ import io.holdfast.server.backup.RestoreEpoch.BadEpochException;
 import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.folder.RaftSeed;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
+import io.holdfast.statemachine.snapshot.BackupSeed;
+import io.holdfast.statemachine.snapshot.Checkpoint;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -83,6 +86,30 @@ public final class BackupRestorer {
         }
     }
 
+    /**
+     * Checks that a backup can be restored: loads its state as a restore does, in a temporary folder. This needs as
+     * much heap as the state has in a node.
+     *
+     * @param backup the backup file
+     * @return its manifest
+     * @throws UnusableBackupException if the backup is damaged, or its state cannot be loaded
+     * @throws IOException if a newer version wrote it, or the temporary folder cannot be used
+     */
+    public static BackupManifest verify(Path backup) throws IOException {
+        Path work = Files.createTempDirectory("holdfast-verify");
+        try {
+            Path unpacked = Files.createDirectory(work.resolve(UNPACKED));
+            BackupManifest manifest = BackupReader.unpack(backup, unpacked);
+            Checkpoint state = BackupSeed.plant(unpacked, work, manifest.facts().cluster(), NodeKeyspaces.ALL, 0);
+            checkIndex(backup, manifest, state.index());
+            return manifest;
+        } catch (DamagedDataException e) {
+            throw noSnapshot(backup, e);
+        } finally {
+            Folders.delete(work);
+        }
+    }
+
     private void requireEmpty() throws IOException, StartException {
         Set<String> allowed = new HashSet<>(DataFolder.HARMLESS);
         allowed.add(UNPACKED); // from an attempt that was killed
@@ -127,15 +154,23 @@ public final class BackupRestorer {
             id = RaftSeed.plant(
                     RaftConnector.raftConfig(config, PeerTls.none()), unpacked, indexesAhead, seed(manifest));
         } catch (DamagedDataException e) {
-            throw new UnusableBackupException(backup, "its files are not a snapshot: " + e.getMessage());
+            throw noSnapshot(backup, e);
         }
-        long backupIndex = id.index() - indexesAhead;
+        checkIndex(backup, manifest, id.index() - indexesAhead);
+        return id;
+    }
+
+    private static UnusableBackupException noSnapshot(Path backup, DamagedDataException cause) {
+        return new UnusableBackupException(backup, "its files are not a snapshot: " + cause.getMessage());
+    }
+
+    private static void checkIndex(Path backup, BackupManifest manifest, long backupIndex)
+            throws UnusableBackupException {
         if (backupIndex != manifest.facts().index()) {
             throw new UnusableBackupException(
                     backup,
                     "its manifest has log index " + manifest.facts().index() + ", but its files have " + backupIndex);
         }
-        return id;
     }
 
     /**
