@@ -60,6 +60,10 @@ final class NodeProbe implements AutoCloseable {
     private final String clientAddress = TestNode.freeAddress();
     private final String raftAddress = TestNode.freeAddress();
     private final String redisAddress = TestNode.freeAddress();
+    private final String etcdAddress = TestNode.freeAddress();
+    private final String zooKeeperAddress = TestNode.freeAddress();
+    final EtcdProbe etcd = new EtcdProbe(etcdAddress);
+    final ZooKeeperProbe zooKeeper = new ZooKeeperProbe(zooKeeperAddress);
     private final ManagedChannel connection =
             ManagedChannelBuilder.forTarget(clientAddress).usePlaintext().build();
     private final int level;
@@ -77,7 +81,9 @@ final class NodeProbe implements AutoCloseable {
                 node: n1
                 data: data
                 members: [{id: n1, client: '%s', raft: '%s'}]
-                """.formatted(clientAddress, raftAddress) + (level < 4 ? "" : "bind: {redis: '" + redisAddress + "'}\n");
+                """.formatted(clientAddress, raftAddress)
+                + (level < 4 ? "" : "bind:\n  redis: '" + redisAddress + "'\n")
+                + (level < 8 ? "" : "  etcd: '" + etcdAddress + "'\n  zookeeper: '" + zooKeeperAddress + "'\n");
     }
 
     String clientAddress() {
@@ -89,6 +95,10 @@ final class NodeProbe implements AutoCloseable {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + token);
         channel = ClientInterceptors.intercept(connection, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    void logOut() {
+        channel = connection;
     }
 
     /** Sends a request in the text format of protobuf, and repeats it while the node is not ready. */
@@ -114,13 +124,23 @@ final class NodeProbe implements AutoCloseable {
 
     /** {@return the reply to an inline Redis command, with spaces in place of its line breaks} */
     String redis(String token, String command) throws IOException {
+        return redis(token, 0, command);
+    }
+
+    String redis(String token, int database, String command) throws IOException {
         int port = Integer.parseInt(redisAddress.substring(redisAddress.indexOf(':') + 1));
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout((int) TIMEOUT.toMillis());
-            socket.getOutputStream().write(("AUTH " + token + "\r\n" + command + "\r\n").getBytes(UTF_8));
+            socket.getOutputStream()
+                    .write(("AUTH " + token + "\r\n" + (database == 0 ? "" : "SELECT " + database + "\r\n") + command
+                                    + "\r\n")
+                            .getBytes(UTF_8));
             BufferedReader input = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
-            String authenticated = reply(input);
-            return authenticated.equals("+OK") ? reply(input) : authenticated;
+            String prepared = reply(input);
+            if (database != 0 && prepared.equals("+OK")) {
+                prepared = reply(input);
+            }
+            return prepared.equals("+OK") ? reply(input) : prepared;
         }
     }
 
@@ -170,6 +190,14 @@ final class NodeProbe implements AutoCloseable {
                     String command = read.replace("%s", part);
                     lines.add(command + " = " + redis(SHOP_TOKEN, command));
                 }
+            }
+        }
+        if (level >= 8) {
+            lines.addAll(zooKeeper.content());
+            lines.addAll(etcd.content());
+            for (String part : PARTS) {
+                lines.add("members of " + part + " = " + redis(SHOP_TOKEN, "SMEMBERS shop/" + part + "/set"));
+                lines.add("database 1 of " + part + " = " + redis(ADMIN_TOKEN, 1, "GET shop/" + part + "/string"));
             }
         }
         return lines;

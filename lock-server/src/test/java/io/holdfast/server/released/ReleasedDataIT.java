@@ -34,7 +34,11 @@ class ReleasedDataIT {
     // Not a parameterized class, because Surefire does not count the tests of such a class.
     static Stream<Arguments> releases() {
         return Stream.of(
-                arguments("cea73ef", 1), arguments("cea73ef", 2), arguments("569ade5", 3), arguments("569ade5", 4));
+                arguments("cea73ef", 1),
+                arguments("cea73ef", 2),
+                arguments("569ade5", 3),
+                arguments("569ade5", 4),
+                arguments("a6bbe697", 8));
     }
 
     @ParameterizedTest
@@ -52,6 +56,10 @@ class ReleasedDataIT {
     void a_backup_is_restored_completely(String release, int level) throws Exception {
         try (StoredData data = new StoredData(release, level)) {
             ServerConfig config = data.config();
+            assertThat(BackupRestorer.verify(data.files.resolve("backup.zip"))
+                            .facts()
+                            .featureLevel())
+                    .isEqualTo(level);
             var unused = BackupRestorer.run(data.files.resolve("backup.zip"), config, OptionalLong.empty());
 
             data.assertOpensCompletely(config);
@@ -76,11 +84,26 @@ class ReleasedDataIT {
         }
 
         private ServerConfig config() throws Exception {
-            return ConfigFile.load(Files.writeString(folder.resolve("n1.yaml"), probe.configuration()));
+            return config("");
+        }
+
+        private ServerConfig config(String settings) throws Exception {
+            return ConfigFile.load(Files.writeString(folder.resolve("n1.yaml"), probe.configuration() + settings));
         }
 
         private void assertOpensCompletely(ServerConfig config) throws Exception {
             List<String> written = Files.readAllLines(files.resolve("content.txt"));
+            probe.zooKeeper.useSessionsOf(written);
+            if (level >= FeatureLevel.ETCD && level < FeatureLevel.CLOSED_GATES) {
+                try (Node node = Node.start(config("upgrade: {max-feature-level: " + level + "}\n"), reason -> {})) {
+                    assertPermissionsApply();
+                    assertThat(missing(written)).as("at its own feature level").isEmpty();
+                }
+                // The next level gives gates new values.
+                written = written.stream()
+                        .filter(line -> !line.startsWith("gate of "))
+                        .toList();
+            }
             try (Node node = Node.start(config, reason -> {})) {
                 if (level >= 4) {
                     assertPermissionsApply();
@@ -98,6 +121,13 @@ class ReleasedDataIT {
                         .as("after a restart from today's snapshot")
                         .isEmpty();
                 assertWaitersGetNewTokens(written);
+                if (level >= FeatureLevel.ETCD) {
+                    probe.etcd.renewLeases();
+                    assertThat(probe.call(LockServiceGrpc.getListLocksMethod(), "prefix: '%s'", EtcdProbe.LEASED_KEYS)
+                                    .getLocksList())
+                            .as("keys with a lease are locks")
+                            .hasSameSizeAs(NodeProbe.PARTS);
+                }
             }
         }
 
@@ -108,6 +138,7 @@ class ReleasedDataIT {
         }
 
         private void assertPermissionsApply() throws IOException {
+            probe.logOut();
             assertThatThrownBy(() -> probe.call(LockServiceGrpc.getListLocksMethod(), ""))
                     .hasMessageContaining("UNAUTHENTICATED");
             assertThat(probe.redis(NodeProbe.SHOP_TOKEN, "SET other x")).startsWith("-NOPERM");

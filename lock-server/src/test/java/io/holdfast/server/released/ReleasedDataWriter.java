@@ -46,16 +46,18 @@ public final class ReleasedDataWriter {
         try (NodeProbe node = new NodeProbe(level)) {
             Path config = Files.writeString(
                     work.resolve("n1.yaml"), node.configuration() + "upgrade: {max-feature-level: " + level + "}\n");
-            ProcessBuilder server = new ProcessBuilder(holdfast, "server", "--config", config.toString()).inheritIO();
-            Process process = server.start();
+            Process process = new ProcessBuilder(holdfast, "server", "--config", config.toString())
+                    .inheritIO()
+                    .start();
             try {
                 new ReleasedDataWriter(node, level).fill();
                 Files.write(out.resolve("content.txt"), node.content());
-                kill(process);
+                // A frozen node leaves the same files as a killed one. Not each release can start from all its data.
+                signal(process, "STOP");
                 zip(work.resolve("data"), out.resolve("data.zip"));
+                signal(process, "CONT");
 
                 // A backup takes a snapshot, so it comes after the data folder was saved.
-                process = server.start();
                 assertThat(node.content()).isEqualTo(Files.readAllLines(out.resolve("content.txt")));
                 ProcessBuilder backup = new ProcessBuilder(
                         holdfast, "backup", out.resolve("backup.zip").toString(), "--endpoints", node.clientAddress());
@@ -67,6 +69,13 @@ public final class ReleasedDataWriter {
                 kill(process);
             }
         }
+    }
+
+    private static void signal(Process process, String name) throws IOException, InterruptedException {
+        assertThat(new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid())
+                        .start()
+                        .waitFor())
+                .isZero();
     }
 
     private static void kill(Process process) throws InterruptedException {
@@ -138,6 +147,16 @@ public final class ReleasedDataWriter {
                     "SCRIPT LOAD \"" + script(part) + "\"")) {
                 assertThat(node.redis(SHOP_TOKEN, write.replace("%s", part))).doesNotStartWith("-");
             }
+        }
+        if (level >= 8) {
+            assertThat(node.redis(SHOP_TOKEN, "SADD shop/" + part + "/set a b")).isEqualTo(":2");
+            assertThat(node.redis(ADMIN_TOKEN, 1, "SET shop/" + part + "/string other"))
+                    .isEqualTo("+OK");
+            for (String gated : List.of("etcd-queue", "etcd-single", "zk-queue", "zk-plain")) {
+                hold("shop/" + part + "/" + gated, "owner {id: 'ahead'} " + DAY);
+            }
+            node.etcd.fill(part);
+            node.zooKeeper.fill(part);
         }
     }
 
