@@ -54,6 +54,7 @@
     <maven.test.skip>false</maven.test.skip>
     <spotless.check.skip>${maven.test.skip}</spotless.check.skip>
     <checkstyle.skip>${maven.test.skip}</checkstyle.skip>
+    <replicated.lint.phase>none</replicated.lint.phase>
     <forbiddenapis.skip>${maven.test.skip}</forbiddenapis.skip>
     <test.progress.skip>${maven.test.skip}</test.progress.skip>
     <!-- The checks of Javadoc in main code. Modules with a public API set all/protected. -->
@@ -888,6 +889,29 @@
             <goals>
               <goal>check</goal>
             </goals>
+          </execution>
+          <!-- Replicated code outside of lock-core has the same list. Its module sets replicated.lint.phase. -->
+          <execution>
+            <id>replicated-calls</id>
+            <phase>${replicated.lint.phase}</phase>
+            <goals>
+              <goal>check</goal>
+            </goals>
+            <configuration>
+              <signaturesFiles>
+                <signaturesFile>${build-tools}/core-forbidden.txt</signaturesFile>
+              </signaturesFiles>
+              <includes>
+                <include>io/holdfast/door/GateValues*.class</include>
+                <include>io/holdfast/door/OwnerPseudonyms*.class</include>
+                <include>io/holdfast/*/keyspace/**/*.class</include>
+                <include>io/holdfast/redis/script/**/*.class</include>
+                <include>io/holdfast/redis/value/**/*.class</include>
+                <include>io/holdfast/zookeeper/protocol/**/*.class</include>
+                <include>io/holdfast/zookeeper/tree/**/*.class</include>
+                <include>io/holdfast/server/access/AccessKeyspace*.class</include>
+              </includes>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -11,6 +11,10 @@
   <name>Holdfast: lock-server</name>
   <description>One node: bootstrap, proposer, ticker, front doors.</description>
 
+  <properties>
+    <replicated.lint.phase>${lint.phase}</replicated.lint.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.holdfast</groupId>

@@ -12,6 +12,10 @@
   <name>Holdfast: door-api</name>
   <description>What a node offers to a front door for another protocol, and what such a door implements.</description>
 
+  <properties>
+    <replicated.lint.phase>${lint.phase}</replicated.lint.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.holdfast</groupId>

@@ -12,6 +12,10 @@
   <name>Holdfast: etcd-door</name>
   <description>Lets etcd lock clients use Holdfast: a deterministic keyspace with revisions and leases, and a server for gRPC and JSON.</description>
 
+  <properties>
+    <replicated.lint.phase>${lint.phase}</replicated.lint.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.holdfast</groupId>

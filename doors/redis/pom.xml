@@ -12,6 +12,10 @@
   <name>Holdfast: redis-door</name>
   <description>Lets Redis lock clients use Holdfast: a deterministic keyspace with scripts, and a server for the Redis protocol.</description>
 
+  <properties>
+    <replicated.lint.phase>${lint.phase}</replicated.lint.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.holdfast</groupId>

@@ -12,6 +12,10 @@
   <name>Holdfast: zookeeper-door</name>
   <description>Lets ZooKeeper lock and election clients use Holdfast: a deterministic tree with sessions, and a server for the ZooKeeper protocol.</description>
 
+  <properties>
+    <replicated.lint.phase>${lint.phase}</replicated.lint.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.holdfast</groupId>
