@@ -1,9 +1,11 @@
 package io.holdfast.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.keyspace.Keyspace;
 import io.holdfast.redis.keyspace.KeyspaceLimits;
 import java.io.IOException;
@@ -11,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -49,6 +52,25 @@ class KeyspaceSnapshotTest {
                         .isEqualTo(original.store().digest());
             }
         }
+    }
+
+    /** The lock table has rules of its own for what it loads, and a transaction takes several locks at once. */
+    @Test
+    void the_whole_store_can_be_loaded_after_random_commands_and_transactions() throws IOException {
+        RandomCommands commands = new RandomCommands(1, RandomCommands.libraryScripts()).withLaterCommands();
+        RedisTable store = new RedisTable(FeatureLevel.NEWEST);
+        Random random = new Random(1);
+        for (int step = 0; step < 400; step++) {
+            store.nowNanos += random.nextInt(3) * RedisTable.SECOND;
+            List<String> command = random.nextBoolean()
+                    ? commands.next()
+                    : RedisTable.transaction(
+                            Stream.generate(commands::next).limit(4).toList());
+            store.apply(List.of(RedisTable.command(command)));
+
+            assertThatCode(store::restart).as("step %d, %s", step, command).doesNotThrowAnyException();
+        }
+        assertThat(store.table.locks("", "", 10, 0)).isNotEmpty();
     }
 
     /** Existing clusters have such records on disk. */

@@ -3,6 +3,7 @@ package io.holdfast.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.keyspace.BlockingCommands;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.Keyspace;
@@ -73,6 +74,9 @@ class RedisComparisonIT {
                     }
                 }
                 String difference = lasting(() -> compare(commands, connection, listener));
+                RedisTable store = new RedisTable(FeatureLevel.NEWEST);
+                store.apply(List.of(RedisTable.command(RedisTable.transaction(commands))));
+                store.restart();
 
                 if (!difference.isEmpty()) {
                     differences.add("seed " + seed + ": " + difference);

@@ -136,9 +136,13 @@ final class RedisTable {
         return table.keyspace(ReplicatedKeyspace.TYPE).bytes();
     }
 
-    /** Continues from a snapshot. */
+    /** Continues from a snapshot, which must have the same state. */
     void restart() {
+        var digest = table.digest();
         table = LockTable.restore(
                 Limits.DEFAULT, table.takeChanges().store(), table.images(), List.of(ReplicatedKeyspace.TYPE));
+        if (!table.digest().equals(digest)) {
+            throw new AssertionError("the snapshot has another state");
+        }
     }
 }

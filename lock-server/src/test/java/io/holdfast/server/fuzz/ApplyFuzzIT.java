@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * No log entry stops a node (invariant I8): runs {@link ApplyFuzzer} with a small heap. The system properties
@@ -17,7 +19,7 @@ class ApplyFuzzIT {
     @TempDir
     Path folder;
 
-    private String fuzz(long seed, int entries, int featureLevel, int size) throws Exception {
+    private String fuzz(long seed, int entries, int featureLevel, int size, int restoreEvery) throws Exception {
         Path output = folder.resolve("output");
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -29,7 +31,8 @@ class ApplyFuzzIT {
                         Long.toString(seed),
                         Integer.toString(entries),
                         Integer.toString(featureLevel),
-                        Integer.toString(size))
+                        Integer.toString(size),
+                        Integer.toString(restoreEvery))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
@@ -48,15 +51,28 @@ class ApplyFuzzIT {
                 Long.getLong("holdfast.seed", 1),
                 Integer.getInteger("holdfast.entries", 100),
                 FeatureLevel.NEWEST,
-                1_000_000);
+                1_000_000,
+                25);
 
         System.out.println(result);
-        assertThat(result).contains("passed: ").doesNotContain(" 0 refused", " 0 deferred");
+        assertThat(result)
+                .contains("passed: ", "etcd client", "ZooKeeper client")
+                .doesNotContain(" 0 refused", " 0 deferred");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {FeatureLevel.ZOOKEEPER, FeatureLevel.NEWEST})
+    void the_whole_store_can_be_loaded_after_random_entries(int featureLevel) throws Exception {
+        String result = fuzz(
+                Long.getLong("holdfast.seed", 1), Integer.getInteger("holdfast.entries", 150), featureLevel, 200, 5);
+
+        assertThat(result).contains("passed: ", "etcd client", "ZooKeeper client");
     }
 
     /** The hashes are those that the same run gives with the last release that has only feature level 4. */
     @Test
     void at_feature_level_4_state_and_replies_are_those_of_older_nodes() throws Exception {
-        assertThat(fuzz(1, 400, FeatureLevel.KEYSPACES, 2_000)).contains("state fe3e65412d37649f, replies 4bc2534d");
+        assertThat(fuzz(1, 400, FeatureLevel.KEYSPACES, 2_000, 50))
+                .contains("state fe3e65412d37649f, replies 4bc2534d");
     }
 }

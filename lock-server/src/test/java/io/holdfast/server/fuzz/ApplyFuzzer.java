@@ -14,18 +14,21 @@ import io.holdfast.server.doors.NodeKeyspaces;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 
 /**
  * Applies random log entries to two lock tables, of which one is often restored from its snapshot. Ends with exit code
- * 1 if an entry exhausts the heap or takes too long, if a refused command changes a key, or if the tables differ.
+ * 1 if an entry exhausts the heap or takes too long, if a keyspace has a bug, if a refused command changes a key, if a
+ * snapshot cannot be loaded, or if the tables differ.
  *
- * <p>Arguments: the seed, the number of entries, the feature level, and the size of large strings.
+ * <p>Arguments: the seed, the number of entries, the feature level, the size of large strings, and the number of
+ * entries between two snapshots.
  */
 @SuppressWarnings("SystemOut") // a program, whose output the test reads
 final class ApplyFuzzer {
@@ -33,7 +36,6 @@ final class ApplyFuzzer {
     private static final Duration MAX_ENTRY_TIME = Duration.ofSeconds(5);
 
     private static final int STORE_MIB = 24;
-    private static final int RESTORE_EVERY = 50;
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
     private final Thread applier = Thread.currentThread();
@@ -45,6 +47,9 @@ final class ApplyFuzzer {
     private long deferred;
     private long commands;
 
+    /** The labels of the holders that were seen in a snapshot, which name their protocols. */
+    private final SortedSet<String> holders = new TreeSet<>();
+
     private ApplyFuzzer(long seed) {
         this.seed = seed;
     }
@@ -53,7 +58,11 @@ final class ApplyFuzzer {
         ApplyFuzzer fuzzer = new ApplyFuzzer(Long.parseLong(arguments[0]));
         Thread.ofPlatform().daemon().start(fuzzer::watch);
         try {
-            fuzzer.run(Integer.parseInt(arguments[1]), Integer.parseInt(arguments[2]), Integer.parseInt(arguments[3]));
+            fuzzer.run(
+                    Integer.parseInt(arguments[1]),
+                    Integer.parseInt(arguments[2]),
+                    Integer.parseInt(arguments[3]),
+                    Integer.parseInt(arguments[4]));
         } catch (OutOfMemoryError | StackOverflowError | RuntimeException e) {
             fuzzer.fail(e + " at " + Arrays.stream(e.getStackTrace()).limit(8).toList());
         }
@@ -71,15 +80,13 @@ final class ApplyFuzzer {
         Runtime.getRuntime().halt(1);
     }
 
-    private void run(int entries, int featureLevel, int size) {
+    private void run(int entries, int featureLevel, int size, int restoreEvery) {
         RandomEntries random = new RandomEntries(seed, size, featureLevel);
         LockTable table = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
-        List<Command> setup = new ArrayList<>(List.of(new Command.RaiseFeatureLevel(featureLevel)));
-        // By name, so that this program also runs with the classes of a release that has no such limit.
-        Arrays.stream(Limit.values())
-                .filter(limit -> limit.name().equals("STORE_MIB"))
-                .forEach(limit -> setup.add(new Command.SetLimit(
-                        limit, STORE_MIB, new RequestIdentity.Identified(new RequestId(0, 1), 0))));
+        List<Command> setup = List.of(
+                new Command.RaiseFeatureLevel(featureLevel),
+                new Command.SetLimit(
+                        Limit.STORE_MIB, STORE_MIB, new RequestIdentity.Identified(new RequestId(0, 1), 0)));
         table.apply(new Position(1, 0, 1), setup);
         LockTable restored = restore(table);
         int replies = 0;
@@ -92,16 +99,22 @@ final class ApplyFuzzer {
                 fail("the restored table has other outcomes");
             }
             replies = 31 * replies + hashOfReplies(entry, outcomes);
-            if (number % RESTORE_EVERY == 0) {
-                if (!restored.digest().equals(table.digest())) {
+            if (number % restoreEvery == 0 || number == entries) {
+                var digest = table.digest();
+                if (!restored.digest().equals(digest)) {
                     fail("the restored table has another state");
                 }
                 restored = restore(table);
+                if (!restored.digest().equals(digest)) {
+                    fail("the snapshot has another state");
+                }
+                table.locks("", "", 1_000, 0)
+                        .forEach(lock -> lock.holders().forEach(hold -> holders.add(hold.label())));
             }
         }
         System.out.println("passed: seed " + seed + ", " + commands + " commands, " + refused + " refused, " + deferred
                 + " deferred, slowest entry " + slowestNanos / 1_000_000 + " ms, state " + table.digest() + ", replies "
-                + Integer.toHexString(replies));
+                + Integer.toHexString(replies) + ", holders " + holders);
     }
 
     private static LockTable restore(LockTable table) {
@@ -116,11 +129,11 @@ final class ApplyFuzzer {
         commands += outcomes.size();
         for (Outcome outcome : outcomes) {
             deferred += outcome.getClass().getSimpleName().equals("Deferred") ? 1 : 0;
+            if (outcome instanceof Outcome.KeyspaceReply it && it.failure().isPresent()) {
+                throw it.failure().get();
+            }
             if (outcome instanceof Outcome.KeyspaceReply it
                     && it.reply().latin1().startsWith("-")) {
-                if (it.reply().latin1().startsWith("-ERR internal error")) {
-                    fail(it.reply().latin1());
-                }
                 boolean isRefused = it.reply().latin1().contains("nothing was changed");
                 refused += isRefused ? 1 : 0;
                 // Keys can expire in the same entry, so only those that remain are compared.

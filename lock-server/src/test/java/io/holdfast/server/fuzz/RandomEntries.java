@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
 
-/** Generates log entries with the commands of all doors: Redis, permissions and the native API. */
+/** Generates log entries with the commands of all doors: Redis, etcd, ZooKeeper, permissions and the native API. */
 final class RandomEntries {
     private static final long SECOND = 1_000_000_000L;
 
@@ -71,6 +71,9 @@ final class RandomEntries {
     private final Random random;
     private final int size;
     private final RandomScripts scripts;
+    private final RandomEtcdCommands etcd;
+    private final RandomZooKeeperCommands zooKeeper;
+    private final boolean hasAllDoors;
     private final boolean isLater;
     private final List<RedisCommand> commands;
     private long requests;
@@ -85,6 +88,9 @@ final class RandomEntries {
         this.random = new Random(seed);
         this.size = size;
         this.scripts = new RandomScripts(random, size, isLater);
+        this.etcd = new RandomEtcdCommands(random, size);
+        this.zooKeeper = new RandomZooKeeperCommands(random, size);
+        this.hasAllDoors = featureLevel >= FeatureLevel.ZOOKEEPER;
     }
 
     /** {@return the lease time of the last entry} */
@@ -97,8 +103,12 @@ final class RandomEntries {
         int count = pick(List.of(1, 1, 1, 1, 5, 20));
         List<Command> entry = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            int door = random.nextInt(10);
-            entry.add(door < 7 ? redis() : door < 9 ? nativeCommand() : access());
+            int door = random.nextInt(hasAllDoors ? 20 : 10);
+            if (door < 10) {
+                entry.add(door < 7 ? redis() : door < 9 ? nativeCommand() : access());
+            } else {
+                entry.add(door < 15 ? etcd.next() : zooKeeper.next());
+            }
         }
         if (entry.getFirst() instanceof Command.OnKeyspace first && random.nextInt(8) == 0) { // a pipeline
             entry.addAll(Collections.nCopies(
