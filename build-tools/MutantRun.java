@@ -1,6 +1,7 @@
 import static java.util.concurrent.TimeUnit.MINUTES;
 
 import io.holdfast.core.Mutant;
+import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -21,23 +22,23 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 
 /**
- * Compiles each mutant into a folder of its own and runs its tests. The script {@code mutants} starts it in lock-core.
+ * Compiles each mutant into a folder of its own and runs its tests. The script {@code mutants} starts it in the module.
  */
 final class MutantRun {
     private static final int TIME_LIMIT_MINUTES = 5;
 
-    /** Takes a folder for temporary files, and the selection of mutants, which may be empty. */
+    /** Takes a folder for temporary files, the list of mutants, and their selection, which may be empty. */
     public static void main(String[] arguments) {
         try {
-            System.exit(killsAll(Path.of(arguments[0]), arguments[1]) ? 0 : 1);
+            System.exit(killsAll(Path.of(arguments[0]), Path.of(arguments[1]), arguments[2]) ? 0 : 1);
         } catch (Exception e) {
             System.err.println("mutants: " + (e.getMessage() == null ? e : e.getMessage()));
             System.exit(2);
         }
     }
 
-    private static boolean killsAll(Path work, String selection) throws Exception {
-        List<Mutant> all = Mutant.all();
+    private static boolean killsAll(Path work, Path list, String selection) throws Exception {
+        List<Mutant> all = Mutant.all(Path.of("."), list);
         List<Mutant> chosen = all.stream()
                 .filter(mutant -> isSelected(mutant, all.indexOf(mutant) + 1, selection))
                 .toList();
@@ -130,7 +131,10 @@ final class MutantRun {
     /** Loads the classes of Holdfast again, those of the mutant first. Libraries are shared by all mutants. */
     private static final class MutantLoader extends URLClassLoader {
         MutantLoader(Path mutant) throws Exception {
-            super(new URL[] {url(mutant), url(Path.of("target/classes")), url(Path.of("target/test-classes"))});
+            super(new URL[] {url(mutant)});
+            for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+                addURL(url(Path.of(entry)));
+            }
         }
 
         private static URL url(Path folder) throws Exception {

@@ -165,6 +165,61 @@ class OrderedCommandsTest {
         assertThat(path.calls).isEmpty();
     }
 
+    @Test
+    void a_leader_executes_nothing_after_a_command_whose_outcome_stays_unknown() {
+        FakePath path = new FakePath(FeatureLevel.KEYSPACE_REQUEST_IDS - 1);
+        path.isLeader = true;
+        CompletableFuture<RedisReply> first = path.increment();
+
+        path.next().fail(unknown);
+
+        assertThat(List.of(first, path.increment())).allMatch(CompletableFuture::isCompletedExceptionally);
+        assertThat(path.calls).isEmpty();
+    }
+
+    @Test
+    void a_leader_does_not_get_a_command_while_an_earlier_one_waits_to_be_repeated() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        path.isLeader = true;
+        CompletableFuture<RedisReply> first = path.increment();
+        CompletableFuture<RedisReply> second = path.increment();
+        path.next().fail(noLeader);
+
+        CompletableFuture<RedisReply> third = path.increment();
+
+        assertThat(path.calls).hasSize(1);
+        path.next().fail(noLeader);
+        path.next().answer();
+        assertThat(numbers(List.of(first, second, third))).containsExactly(1L, 2L, 3L);
+    }
+
+    /** With a later time, the store could execute it again after it has forgotten the id. */
+    @Test
+    void a_repeated_command_keeps_its_issue_time() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        var unused = path.increment();
+        Call first = path.next().fail(unknown);
+
+        path.nanos += 1_000_000;
+        path.apply(List.of());
+        path.pass(OrderedCommands.RETRY_PAUSE);
+
+        assertThat(path.next().commands).isEqualTo(first.commands);
+    }
+
+    @Test
+    void commands_with_different_permissions_are_not_sent_together() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        var unused = List.of(
+                path.increment(),
+                path.increment(),
+                path.commands.submit(ReplicatedKeyspace.encode(List.of("INCR", "a")), Context.ROOT.fork(), false));
+        path.next().answer();
+
+        assertThat(path.next().answer().commands).hasSize(1);
+        assertThat(path.next().answer().commands).hasSize(1);
+    }
+
     /** Calls are lost before or after their entry, arrive late, and overtake each other; leadership comes and goes. */
     @Test
     void whatever_happens_to_the_calls_the_answered_commands_ran_once_and_in_their_order() {
