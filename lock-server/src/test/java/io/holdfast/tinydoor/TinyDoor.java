@@ -156,6 +156,10 @@ public record TinyDoor(String name, int featureLevel) implements FrontDoor, Keys
             if (!key.matches("[a-z]{1,20}")) {
                 return new Outcome.KeyspaceReply(new Bytes("invalid"));
             }
+            if (key.equals("crash")) { // stands for a bug that the keyspace has caught
+                return new Outcome.KeyspaceReply(
+                        new Bytes("failed"), List.of(), false, Optional.of(new IllegalStateException("planted")));
+            }
             LockName lock = new LockName(key);
             if (tokens.containsKey(key) || locks.otherOwner(lock).isPresent()) {
                 return new Outcome.KeyspaceReply(new Bytes("held"));

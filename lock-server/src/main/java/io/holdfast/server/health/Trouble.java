@@ -45,7 +45,7 @@ public record Trouble(Kind kind, String message) {
         WRONG_PEER,
         /** The members in the configuration file are not those of the cluster. */
         MEMBERS_DIFFER,
-        /** A front door for another protocol has failed to notify its clients. */
+        /** A front door for another protocol has failed to execute a command or to notify its clients. */
         DOOR_FAILED
     }
 }

@@ -380,6 +380,7 @@ public final class Node implements AutoCloseable {
                                         cluster.memory().troubles(StoreMemory.heapMib()).stream(),
                                         conflicts.trouble().stream(),
                                         encryptionProblems().stream(),
+                                        cluster.keyspaceFailures().troubles().stream(),
                                         peerTroubles.list(started.wrongPeers(), view).stream(),
                                         doorPorts.stream().flatMap(it -> it.notifier().trouble().stream()))
                                 .flatMap(Function.identity())

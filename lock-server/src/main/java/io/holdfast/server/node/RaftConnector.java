@@ -8,6 +8,7 @@ import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.DoorPort;
+import io.holdfast.server.doors.KeyspaceFailures;
 import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.proposer.AnswerQueue;
@@ -56,6 +57,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     private final FatalListener fatal;
     private final LockStateMachine stateMachine = new LockStateMachine(this, this);
     private final Freshness freshness;
+    private final KeyspaceFailures keyspaceFailures = new KeyspaceFailures(System::nanoTime);
     private volatile @Nullable RaftNode raft;
     private volatile @Nullable Proposer proposer;
     private volatile boolean isStopping;
@@ -135,6 +137,10 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     /** {@return the locks with two holders after the last applied entry} */
     List<LockName> conflicts() {
         return conflicts;
+    }
+
+    KeyspaceFailures keyspaceFailures() {
+        return keyspaceFailures;
     }
 
     Freshness freshness() {
@@ -229,6 +235,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         deliversAnswers = Objects.requireNonNull(proposer).hasFewAnswers(entry, applied) && answers.claim();
         Objects.requireNonNull(proposer).onApplied(entry, applied, table);
         watchers.onApplied(applied);
+        keyspaceFailures.onApplied(table.appliedIndex(), entry.commands(), applied.outcomes());
         doors.forEach(door -> door.notifier().onApplied(entry.commands(), applied));
         if (entry.commands().stream().anyMatch(AccessKeyspace::isChange)) {
             access.update(table);

@@ -55,6 +55,9 @@ class TinyDoorIT {
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final List<String> fatalErrors = new CopyOnWriteArrayList<>();
 
+    /** The nodes on which the tiny door has no port. */
+    private List<String> withoutPort = List.of();
+
     private static HostPort address() {
         return HostPort.parse(TestNode.freeAddress()).orElseThrow();
     }
@@ -68,7 +71,9 @@ class TinyDoorIT {
                 node.equals("n1") ? List.of(new RedisDoor(), TINY, FUTURE) : List.of(TINY, new RedisDoor());
         StringBuilder text = new StringBuilder(ConfigText.of("test", node, root.resolve(node), members));
         text.append("bind:\n  http: " + port(node, "http") + "\n");
-        doors.forEach(door -> text.append("  " + door.name() + ": " + port(node, door.name()) + "\n"));
+        doors.stream()
+                .filter(door -> !(door.equals(TINY) && withoutPort.contains(node)))
+                .forEach(door -> text.append("  " + door.name() + ": " + port(node, door.name()) + "\n"));
         return ConfigFile.load(Files.writeString(root.resolve(node + ".yaml"), text + settings), doors);
     }
 
@@ -78,7 +83,9 @@ class TinyDoorIT {
                     Node.start(config(member.id(), "tiny: {max-line: 30B}\n"), it -> fatalErrors.add(it.toString())));
         }
         for (MemberConfig member : members) {
-            await().atMost(MAX_WAIT).until(() -> "invalid".equals(new Client(member.id(), "tiny").call("?")));
+            await().atMost(MAX_WAIT)
+                    .until(() -> withoutPort.contains(member.id())
+                            || "invalid".equals(new Client(member.id(), "tiny").call("?")));
         }
     }
 
@@ -128,6 +135,22 @@ class TinyDoorIT {
         Client client = new Client("n1", "tiny");
         assertThat(client.call("bug")).containsOnlyDigits();
         await().atMost(MAX_WAIT).until(() -> http("n1", "/health", "").contains("DOOR_FAILED"));
+        assertThat(client.call("next")).containsOnlyDigits();
+    }
+
+    @Test
+    void each_node_reports_a_bug_in_its_keyspace_also_without_its_port() throws Exception {
+        withoutPort = List.of("n2");
+        start();
+        Client client = new Client("n1", "tiny");
+
+        assertThat(client.call("crash")).isEqualTo("failed");
+
+        for (MemberConfig member : members) {
+            await().atMost(MAX_WAIT)
+                    .untilAsserted(() -> assertThat(http(member.id(), "/health", ""))
+                            .contains("DOOR_FAILED", "a command of the door tiny failed with IllegalStateException"));
+        }
         assertThat(client.call("next")).containsOnlyDigits();
     }
 
