@@ -901,6 +901,10 @@
               <signaturesFiles>
                 <signaturesFile>${build-tools}/core-forbidden.txt</signaturesFile>
               </signaturesFiles>
+              <!-- A switch over strings calls it, and the language defines the hash code of a string. -->
+              <signaturesWithSeveritySuppress>
+                <signature>java.lang.Object#hashCode()</signature>
+              </signaturesWithSeveritySuppress>
               <includes>
                 <include>io/holdfast/door/GateValues*.class</include>
                 <include>io/holdfast/door/OwnerPseudonyms*.class</include>

@@ -96,6 +96,21 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>de.thetaphi</groupId>
+        <artifactId>forbiddenapis</artifactId>
+        <executions>
+          <execution>
+            <id>replicated-calls</id>
+            <configuration>
+              <!-- LuaInterpreter looks tokens up by identity, and never iterates over them. -->
+              <signaturesWithSeveritySuppress combine.children="append">
+                <signature>java.util.IdentityHashMap#&lt;init&gt;(**)</signature>
+              </signaturesWithSeveritySuppress>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

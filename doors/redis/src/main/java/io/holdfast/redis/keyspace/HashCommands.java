@@ -9,6 +9,7 @@ import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -103,7 +104,7 @@ final class HashCommands {
 
     private static Map<String, String> fields(Keyspace keyspace, List<String> arguments) {
         Hash hash = keyspace.read(arguments.get(1), Hash.class);
-        return hash == null ? Map.of() : hash.fields;
+        return hash == null ? Collections.emptyMap() : hash.fields;
     }
 
     private static RedisReply list(

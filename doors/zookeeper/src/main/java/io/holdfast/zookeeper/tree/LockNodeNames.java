@@ -4,9 +4,9 @@ import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Pattern;
 
 /** What the names of nodes mean in the lock recipes of Curator, kazoo and others. */
@@ -34,7 +34,7 @@ final class LockNodeNames {
     private static final String PLAIN_WRITER = "write";
 
     /** The words that recipes put into the names of all their nodes. Any other word can be the id of one client. */
-    private static final Set<String> WORDS = Set.of(
+    private static final List<String> WORDS = List.of(
             "",
             "lock",
             "rlock",
