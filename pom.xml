@@ -135,6 +135,7 @@
     <dropwizard-metrics.version>4.1.12.1</dropwizard-metrics.version>
     <snappy.version>1.1.10.5</snappy.version>
     <curator.version>5.9.0</curator.version>
+    <elasticjob.version>3.0.4</elasticjob.version>
     <lettuce.version>6.8.1.RELEASE</lettuce.version>
     <redisson.version>4.7.0</redisson.version>
     <!-- The last version whose open-source edition has FencedLock. -->

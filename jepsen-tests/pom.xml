@@ -117,6 +117,19 @@
       </exclusions>
     </dependency>
     <dependency>
+      <groupId>io.etcd</groupId>
+      <artifactId>jetcd-core</artifactId>
+      <version>${jetcd.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <!-- Like Lettuce, it uses the versions that a node has. -->
+        <exclusion>
+          <groupId>io.netty</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>echarts</artifactId>
       <scope>runtime</scope>
@@ -166,4 +179,30 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- ZooKeeperProgramsIT runs src/test/programs/ShardedJob.java with the class path of the tests. -->
+    <profile>
+      <id>nightly</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.shardingsphere.elasticjob</groupId>
+          <artifactId>elasticjob-lite-core</artifactId>
+          <version>${elasticjob.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <!-- It uses the versions that the other tests and a node have. -->
+            <exclusion>
+              <groupId>org.yaml</groupId>
+              <artifactId>snakeyaml</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>org.apache.curator</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
