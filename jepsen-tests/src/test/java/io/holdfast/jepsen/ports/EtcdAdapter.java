@@ -342,6 +342,7 @@ final class EtcdAdapter implements PortAdapter {
         }
 
         @Override
+        @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the replies
         public Callable<?> storeLargeValue(String name) throws ExecutionException, InterruptedException {
             client.getKVClient()
                     .put(bytes(name), bytes("x".repeat(LARGE_BYTES)))

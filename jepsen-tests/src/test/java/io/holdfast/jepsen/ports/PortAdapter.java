@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Connects the contract to one port. A new door needs an adapter in {@link #ALL}. */
+@SuppressWarnings("ClassInitializationDeadlock") // adapters are only reached through ALL
 interface PortAdapter {
     List<PortAdapter> ALL = List.of(
             new GrpcAdapter(), new HttpAdapter(), new RedisAdapter(), new EtcdAdapter(), new ZooKeeperAdapter());

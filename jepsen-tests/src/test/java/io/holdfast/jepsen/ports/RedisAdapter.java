@@ -190,6 +190,7 @@ final class RedisAdapter implements PortAdapter {
         }
 
         @Override
+        @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the replies
         public Callable<?> storeLargeValue(String name) {
             redis.set(name, "x".repeat(LARGE_BYTES), SetArgs.Builder.ex(Duration.ofMinutes(1)));
             return () -> connection.async().get(name);

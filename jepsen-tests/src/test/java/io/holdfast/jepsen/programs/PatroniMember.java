@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 
 /** Patroni and its PostgreSQL server, both from Debian. */
 final class PatroniMember implements AutoCloseable {
+    @SuppressWarnings("InlineFormatString") // too long for the constructor
     private static final String CONFIG = """
             scope: main
             name: %1$s
