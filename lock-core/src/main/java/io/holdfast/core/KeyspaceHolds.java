@@ -39,6 +39,11 @@ final class KeyspaceHolds implements KeyspaceLocks {
     }
 
     @Override
+    public int restores() {
+        return state.restores;
+    }
+
+    @Override
     public long lastToken() {
         return state.lastToken();
     }

@@ -105,6 +105,9 @@ final class State {
     /** Stored from feature level 2 on. */
     final EventHistory events;
 
+    /** Not part of the digest, because a restored store has the state of its backup. */
+    final int restores;
+
     private final List<Event> newEvents = new ArrayList<>();
     private long appliedIndex;
     private long clockNanos;
@@ -131,6 +134,7 @@ final class State {
                 new ExpiringIdMap.Form<>(
                         SessionId::new, Image.OfEnded::new, ImageKey.OfEnded::new, ValuePacking.END_REASON));
         this.events = new EventHistory(limits.events(), limits.eventBytes(), store.events());
+        this.restores = store.restores();
         this.appliedIndex = store.appliedIndex();
         this.clockNanos = store.clockNanos();
         this.lastToken = store.lastToken();
@@ -448,7 +452,8 @@ final class State {
                 finished.image(),
                 endedSessions.image(),
                 events.image(),
-                setLimits);
+                setLimits,
+                restores);
     }
 
     /** The number of records that {@link #takeChanges} returns. */

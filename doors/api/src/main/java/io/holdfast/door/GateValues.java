@@ -10,15 +10,16 @@ public final class GateValues {
     private GateValues() {}
 
     /**
-     * Returns the value that a holder publishes, or else its {@link #pseudonym}. No request can be refused when a leader
-     * changes, so a full store shows the pseudonym too (invariant I8).
+     * Returns the value that a holder publishes, or else its {@link #pseudonym}. No request can be refused when a
+     * leader changes, so a full store shows the pseudonym too (invariant I8).
      *
      * @param other the client
      * @param freeBytes by how much the keyspace can still grow
      * @return the text
      */
     public static String of(Participant other, long freeBytes) {
-        boolean isShown = !other.value().isEmpty() && BYTES_PER_CHAR * other.value().length() <= freeBytes;
+        boolean isShown =
+                !other.value().isEmpty() && BYTES_PER_CHAR * other.value().length() <= freeBytes;
         return isShown ? other.value() : pseudonym(other);
     }
 

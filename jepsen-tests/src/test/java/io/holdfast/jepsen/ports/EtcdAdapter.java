@@ -78,20 +78,13 @@ final class EtcdAdapter implements PortAdapter {
     private static final class RenewedLease implements StreamObserver<LeaseKeepAliveResponse> {
         final long id;
         volatile boolean hasEnded;
-        volatile Runnable afterReconnect = () -> {};
-        private volatile boolean wasInterrupted;
 
         RenewedLease(long id) {
             this.id = id;
         }
 
         @Override
-        public void onNext(LeaseKeepAliveResponse renewed) {
-            if (wasInterrupted) {
-                wasInterrupted = false;
-                afterReconnect.run();
-            }
-        }
+        public void onNext(LeaseKeepAliveResponse renewed) {}
 
         /** After other errors, jetcd opens a new stream. */
         @Override
@@ -99,7 +92,6 @@ final class EtcdAdapter implements PortAdapter {
             if (error instanceof EtcdException it && it.getErrorCode() == ErrorCode.NOT_FOUND) {
                 hasEnded = true;
             }
-            wasInterrupted = true;
         }
 
         /** jetcd calls this when the TTL has passed without a renewal. */
@@ -267,10 +259,6 @@ final class EtcdAdapter implements PortAdapter {
                                 response -> goneIf(response.getEvents().stream()
                                         .anyMatch(it -> it.getEventType() == WatchEvent.EventType.DELETE)),
                                 error -> goneIf(error instanceof CompactedException));
-                // A watch does not report a key that a restore has lost.
-                lease.afterReconnect = () -> {
-                    var unused = client.getKVClient().get(key.getKey()).thenAccept(it -> goneIf(it.getCount() == 0));
-                };
             }
 
             private void goneIf(boolean isGone) {

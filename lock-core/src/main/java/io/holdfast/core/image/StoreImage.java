@@ -19,6 +19,8 @@ import java.util.Map;
  * @param ended the state of the history of ended sessions
  * @param events the state of the history of events
  * @param limits the limits that operators have set
+ * @param restores how often the store was restored from a backup with {@link FeatureLevel#CLOSED_GATES} or a higher
+ *     level
  */
 public record StoreImage(
         long appliedIndex,
@@ -29,7 +31,8 @@ public record StoreImage(
         Memory finished,
         Memory ended,
         Events events,
-        Map<Limit, Integer> limits) {
+        Map<Limit, Integer> limits,
+        int restores) {
     /** The record of a new store. */
     public static final StoreImage NEW = new StoreImage(
             0, 0, 0, 0, 1, new Memory(0, -1), new Memory(0, -1), Events.NONE, new EnumMap<>(Limit.class));
@@ -43,6 +46,21 @@ public record StoreImage(
         RecordChecks.atLeast(1, featureLevel, "feature level");
         limits = copyOf(limits);
         limits.forEach(RecordChecks::limit);
+        RecordChecks.atLeast(0, restores, "restores");
+    }
+
+    /** Creates the record of a store that was never restored. */
+    public StoreImage(
+            long appliedIndex,
+            long clockNanos,
+            long lastToken,
+            long lastSequence,
+            int featureLevel,
+            Memory finished,
+            Memory ended,
+            Events events,
+            Map<Limit, Integer> limits) {
+        this(appliedIndex, clockNanos, lastToken, lastSequence, featureLevel, finished, ended, events, limits, 0);
     }
 
     private static Map<Limit, Integer> copyOf(Map<Limit, Integer> limits) {
@@ -110,6 +128,26 @@ public record StoreImage(
     public StoreImage at(long index) {
         RecordChecks.atLeast(appliedIndex, index, "applied index");
         return new StoreImage(
-                index, clockNanos, lastToken, lastSequence, featureLevel, finished, ended, events, limits);
+                index, clockNanos, lastToken, lastSequence, featureLevel, finished, ended, events, limits, restores);
+    }
+
+    /**
+     * Counts a restore from a backup. A lower feature level cannot store that, because older nodes must read it.
+     *
+     * @return a copy with one more restore
+     */
+    public StoreImage restored() {
+        int count = featureLevel < FeatureLevel.CLOSED_GATES ? restores : restores + 1;
+        return new StoreImage(
+                appliedIndex,
+                clockNanos,
+                lastToken,
+                lastSequence,
+                featureLevel,
+                finished,
+                ended,
+                events,
+                limits,
+                count);
     }
 }

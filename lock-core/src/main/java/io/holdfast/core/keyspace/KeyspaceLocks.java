@@ -34,6 +34,12 @@ public interface KeyspaceLocks {
     /** {@return the leader's wall clock in this entry, in ms since 1970} It can be wrong, and it can go back. */
     long wallTimeMillis();
 
+    /**
+     * {@return how often the store was restored from a backup} What a client has done after that backup is lost. Only
+     * backups from {@link io.holdfast.core.model.FeatureLevel#CLOSED_GATES} on count.
+     */
+    int restores();
+
     /** {@return the queues, for a protocol whose clients wait} */
     KeyspaceQueues queues();
 

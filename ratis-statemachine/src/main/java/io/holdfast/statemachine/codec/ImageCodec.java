@@ -151,6 +151,7 @@ public final class ImageCodec {
                 .setLastToken(store.lastToken())
                 .setLastSequence(store.lastSequence())
                 .setFeatureLevel(store.featureLevel())
+                .setRestores(store.restores())
                 .setFinished(memory(store.finished()))
                 .setEnded(memory(store.ended()));
         store.limits()
@@ -177,7 +178,8 @@ public final class ImageCodec {
                 memory(known(store.getFinished())),
                 memory(known(store.getEnded())),
                 events(known(store.getEvents())),
-                limits);
+                limits,
+                store.getRestores());
     }
 
     private static EventsRecord.Builder events(StoreImage.Events events) {

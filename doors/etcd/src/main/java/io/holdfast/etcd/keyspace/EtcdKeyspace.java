@@ -105,7 +105,8 @@ public final class EtcdKeyspace implements HostedKeyspace {
             budget.chargeMemory(16L * encoded.length());
             EtcdCommand command = EtcdCommand.parseFrom(encoded.toArray());
             KeyPermissions sender = new KeyPermissions(command, budget);
-            EtcdReply reply = commit(command, new EtcdRequest(state, writes, sender, budget, leaseTimeNanos));
+            EtcdReply reply =
+                    commit(command, new EtcdRequest(state, writes, sender, budget, leaseTimeNanos, locks.restores()));
             return new Outcome.KeyspaceReply(Bytes.of(reply.toByteArray()));
         } catch (EtcdError.Thrown e) {
             error = e.error();

@@ -13,8 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param sender the permissions
  * @param budget must be charged before the work
  * @param nowNanos the lease time
+ * @param restores how often the store was restored from a backup
  */
-record EtcdRequest(EtcdState state, KeyWrites writes, KeyPermissions sender, Budget budget, long nowNanos) {
+record EtcdRequest(
+        EtcdState state, KeyWrites writes, KeyPermissions sender, Budget budget, long nowNanos, int restores) {
     /** The work of changing a key, including its event and its request in the lock table. */
     static final int WORK_PER_WRITE = 100;
 

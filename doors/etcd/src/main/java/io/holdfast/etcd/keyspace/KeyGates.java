@@ -109,7 +109,9 @@ final class KeyGates {
         for (String key : state.allGates()) {
             LockName name = LockKeyNames.lockName(key, state.existing(key).getRole());
             KeyWrites writes = new KeyWrites(state, locks);
-            locks.queues().leader(name).ifPresent(it -> show(key, ByteString.copyFromUtf8(GateValues.pseudonym(it)), writes));
+            locks.queues()
+                    .leader(name)
+                    .ifPresent(it -> show(key, ByteString.copyFromUtf8(GateValues.pseudonym(it)), writes));
             writes.publish();
         }
     }

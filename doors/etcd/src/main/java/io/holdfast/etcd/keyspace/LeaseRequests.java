@@ -43,14 +43,19 @@ final class LeaseRequests {
         }
         return renew(LeaseRecord.newBuilder()
                 .setId(id)
+                .setRestores(request.restores())
                 .setTtlSeconds(Math.max(MIN_TTL_SECONDS, ttlSeconds))
                 .setOwner(request.sender().name()));
     }
 
-    /** Renews a lease. The answer for an unknown lease has the TTL 0. */
+    /**
+     * Renews a lease. The answer for an unknown lease has the TTL 0, and so has that for a lease from before a restore:
+     * its client can have got a lock after the backup, and only the end of the lease tells it of the loss (invariant
+     * I10).
+     */
     LeaseResponse keepAlive(long id) {
         LeaseRecord lease = request.liveLease(id);
-        if (lease == null) {
+        if (lease == null || lease.getRestores() != request.restores()) {
             return LeaseResponse.newBuilder().setID(id).build();
         }
         request.requireUse(lease);

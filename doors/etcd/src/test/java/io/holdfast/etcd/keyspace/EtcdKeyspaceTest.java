@@ -17,11 +17,13 @@ import static io.holdfast.etcd.keyspace.KeyRange.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.Limit;
+import io.holdfast.core.model.Limits;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.etcd.v1.CompactionRequest;
 import io.holdfast.etcd.v1.DeleteRangeRequest;
@@ -207,6 +209,24 @@ class EtcdKeyspaceTest {
 
         assertThat(store.table.lockCount()).isZero();
         assertThat(store.keyspace().bytes()).isZero();
+    }
+
+    @Test
+    void a_lease_from_before_a_restore_cannot_be_renewed_and_keeps_its_lock_until_it_expires() {
+        store.grant(10, 60);
+        store.run(createIfMissing("job/a", 10));
+
+        store.table = LockTable.restore(
+                Limits.DEFAULT,
+                store.table.takeChanges().store().restored(),
+                store.table.images(),
+                List.of(EtcdKeyspace.TYPE));
+        store.grant(11, 60);
+        store.restart();
+
+        assertThat(store.run(keepAlive(10), LeaseResponse.parser()).getTTL()).isZero();
+        assertThat(store.run(keepAlive(11), LeaseResponse.parser()).getTTL()).isEqualTo(60);
+        assertThat(store.holders("job")).hasSize(1);
     }
 
     @Test

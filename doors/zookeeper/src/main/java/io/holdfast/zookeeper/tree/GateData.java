@@ -1,11 +1,11 @@
 package io.holdfast.zookeeper.tree;
 
-import java.util.Optional;
 import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.model.LockName;
 import io.holdfast.door.GateValues;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**

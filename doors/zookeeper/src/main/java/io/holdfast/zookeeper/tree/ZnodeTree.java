@@ -237,7 +237,11 @@ final class ZnodeTree {
 
     /** {@return all gates} Reads the whole tree if there are any. */
     List<Znode> gates() {
-        return gates == 0 ? List.of() : nodes.values().stream().filter(it -> it.kind() == Znode.Kind.GATE).toList();
+        return gates == 0
+                ? List.of()
+                : nodes.values().stream()
+                        .filter(it -> it.kind() == Znode.Kind.GATE)
+                        .toList();
     }
 
     int gateCount() {

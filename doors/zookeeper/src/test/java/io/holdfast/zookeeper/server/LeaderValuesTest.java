@@ -1,11 +1,5 @@
 package io.holdfast.zookeeper.server;
 
-import java.util.stream.IntStream;
-import io.holdfast.core.model.RequestIdentity;
-import io.holdfast.core.model.RequestId;
-import io.holdfast.core.model.Limit;
-import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.core.command.Command;
 import static io.holdfast.zookeeper.protocol.KeeperError.NODE_EXISTS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.apache.zookeeper.CreateMode.EPHEMERAL;
@@ -13,8 +7,14 @@ import static org.apache.zookeeper.CreateMode.EPHEMERAL_SEQUENTIAL;
 import static org.apache.zookeeper.CreateMode.PERSISTENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.core.command.Command;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldTerms;
+import io.holdfast.core.model.Limit;
+import io.holdfast.core.model.RequestId;
+import io.holdfast.core.model.RequestIdentity;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooDefs.OpCode;
