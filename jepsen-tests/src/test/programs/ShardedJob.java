@@ -25,7 +25,7 @@ public class ShardedJob implements SimpleJob {
             field.set(null, "127.0.0.1");
         }
 
-        ZookeeperConfiguration configuration = new ZookeeperConfiguration(args[0], "orders/jobs");
+        ZookeeperConfiguration configuration = new ZookeeperConfiguration(args[0], "orders");
         configuration.setDigest(args[1]);
         configuration.setSessionTimeoutMilliseconds(15_000);
         configuration.setMaxRetries(20);

@@ -176,7 +176,10 @@ final class TreeWrites {
             case KeeperRequest.SetData it -> setData(it);
             case KeeperRequest.Check it -> {
                 unless(ZnodePaths.isValid(it.path()), KeeperError.BAD_ARGUMENTS);
-                unless(access.canRead(it.path()), KeeperError.NO_AUTH);
+                // A check shows no more than exists, and recipes check the folder of their permission.
+                unless(
+                        update.hasClosedGates() ? access.canFind(it.path()) : access.canRead(it.path()),
+                        KeeperError.NO_AUTH);
                 yield withVersion(it.path(), it.version());
             }
         };

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.data.ACL;
@@ -69,6 +70,15 @@ class KeeperPermissionsTest {
         client.send(OpCode.auth, new AuthPacket(0, "digest", credentials.getBytes(UTF_8)));
         assertThat(client.receive()).isEmpty();
         assertThat(client.isOpen()).isFalse();
+    }
+
+    @Test
+    void a_multi_can_check_the_folder_of_the_permission() {
+        WireClient shop = holder();
+
+        shop.multi(List.of(Op.check("/orders", -1), Op.delete("/orders/1", -1)));
+
+        assertThat(node.holders("orders/1")).isEmpty();
     }
 
     private static int create(WireClient client, String path, CreateMode mode, List<ACL> acl) {
