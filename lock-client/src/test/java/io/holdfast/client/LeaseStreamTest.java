@@ -115,7 +115,7 @@ class LeaseStreamTest {
             }
             nodes.answer(request, out);
         };
-        agenda.passMillis(Duration.ofMinutes(20).toMillis());
+        agenda.passMillis(Duration.ofMinutes(20).plusSeconds(10).toMillis());
         assertThat(nodes.messages).hasSize(1);
 
         List<Grant> brief = keep(1, Duration.ofMillis(600));

@@ -124,7 +124,7 @@ final class Inbox {
             take(passedOver.getFirst(), batch); // an empty entry has room for any command
         }
         while (batch.size() < config.maxEntryCommands() / 4 * 3
-                && batchBytes < config.maxEntryBytes() / 4 * 3
+                && batchBytes < config.maxEntryBytes() / 4 * 3L
                 && take(renewals, batch)) {}
         // Both kinds take turns, so that neither can fill all entries.
         isKeyspacesTurn = !isKeyspacesTurn;

@@ -10,11 +10,13 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Turns <em>dormant</em> keys into requests: keys with a lease that were plain data below feature level 9.
+ * Turns <em>dormant</em> keys into requests. These are keys with a lease whose lock the table does not know: below
+ * feature level 9 they were plain data, or a single key because their lease was spelled in another way.
  *
  * <p>The upgrade does not convert all of them, because their holds could fill the store. A key becomes a request before
  * another protocol uses its lock, and otherwise when its lease is renewed and the store has room. If another protocol
- * has the lock at the upgrade, both clients believe that they hold it, and the key is <em>in conflict</em>.
+ * uses the lock at the upgrade, the key is <em>in conflict</em>: it has no gate, but is behind that client in the
+ * table.
  */
 final class DormantKeys {
     private static final int MAX_KEYS_PER_RENEWAL = 64;
@@ -39,6 +41,7 @@ final class DormantKeys {
     void onUpgrade() {
         for (String lock : List.copyOf(state.dormantLocks())) {
             LockName name = LockKeyNames.nameOf(lock);
+            forgetEarlyToken(name);
             for (Participant ahead : lockKeys.ahead(name)) {
                 if (!LockKeyNames.isKey(ahead)) {
                     convertAll(lock, true);
@@ -46,6 +49,17 @@ final class DormantKeys {
                 }
             }
         }
+    }
+
+    /** The holder in the table can be a Lock call that still waits for a dormant key. It then needs a later token. */
+    private void forgetEarlyToken(LockName name) {
+        locks.queues()
+                .leader(name)
+                .filter(LockKeyNames::isQueueKey)
+                .map(holder -> lockKeys.find(name, holder))
+                .ifPresent(it -> state.setKey(
+                        KeyRange.text(it.getKv().getKey()),
+                        it.toBuilder().clearToken().build()));
     }
 
     void beforeOtherProtocol(LockName name) {
@@ -60,9 +74,8 @@ final class DormantKeys {
             return List.of();
         }
         List<String> keys = state.keysOf(lease).stream()
-                .filter(key -> state.existing(key).getRole() == Role.DATA)
-                .filter(key -> LockKeyNames.roleOf(key, lease) != Role.DATA)
-                .filter(key -> !locks.queues().isSemaphore(LockKeyNames.lockName(key, LockKeyNames.roleOf(key, lease))))
+                .filter(key -> missingRole(key) != Role.DATA)
+                .filter(key -> !locks.queues().isSemaphore(LockKeyNames.lockName(key, missingRole(key))))
                 .limit(MAX_KEYS_PER_RENEWAL)
                 .toList();
         budget.chargeWork(8L * state.keysOf(lease).size() + 2L * EtcdRequest.WORK_PER_WRITE * keys.size());
@@ -77,16 +90,30 @@ final class DormantKeys {
                 .forEach(key -> convert(key, isInConflict));
     }
 
+    private Role missingRole(String key) {
+        return LockKeyNames.missingRole(key, state.existing(key));
+    }
+
     void convert(String key, boolean isInConflict) {
-        StoredKeyValue.Builder stored = state.existing(key).toBuilder().setIsInConflict(isInConflict);
-        long lease = stored.getKv().getLease();
-        Role role = LockKeyNames.roleOf(key, lease);
-        // No key can wait for a semaphore. It is converted before the next client gets the lock.
-        if (!locks.queues().isSemaphore(LockKeyNames.lockName(key, role))) {
-            stored.setRole(role).setOwner(LockKeyNames.owner(key, role, lease)).setIsUntested(true);
+        StoredKeyValue before = state.existing(key);
+        StoredKeyValue.Builder after = before.toBuilder().setIsInConflict(isInConflict);
+        Role role = missingRole(key);
+        if (locks.queues().isSemaphore(LockKeyNames.lockName(key, role))) {
+            // No key can wait for a semaphore. It is converted before the next client gets the lock.
+            state.setKey(key, after.build());
+            return;
         }
-        state.setKey(key, stored.build());
+        String owner = LockKeyNames.owner(key, role, before.getKv().getLease());
+        after.setRole(role)
+                .setOwner(owner)
+                .setIsUntested(true)
+                .clearIsAheadOfOthers()
+                .clearToken();
+        state.setKey(key, after.build());
         KeyWrites ofGates = new KeyWrites(state, locks);
+        if (LockKeyNames.isRequest(before)) {
+            lockKeys.withdraw(before, false, ofGates);
+        }
         lockKeys.request(key, "", null, ofGates);
         ofGates.publish();
     }
@@ -98,7 +125,7 @@ final class DormantKeys {
         }
         return state.keysInConflict().stream()
                 .limit(MAX_CHECKED_CONFLICTS)
-                .map(key -> LockKeyNames.lockName(key, roleOf(key, state.existing(key))))
+                .map(key -> LockKeyNames.lockName(key, roleOf(key)))
                 .distinct()
                 .filter(name -> locks.queues()
                         .leader(name)
@@ -108,9 +135,9 @@ final class DormantKeys {
                 .toList();
     }
 
-    private static Role roleOf(String key, StoredKeyValue stored) {
-        return stored.getRole() != Role.DATA
-                ? stored.getRole()
-                : LockKeyNames.roleOf(key, stored.getKv().getLease());
+    private Role roleOf(String key) {
+        return missingRole(key) != Role.DATA
+                ? missingRole(key)
+                : state.existing(key).getRole();
     }
 }

@@ -126,7 +126,7 @@ final class EtcdState {
                     new Place(stored.getKv().getCreateRevision(), key),
                     isAdded);
         }
-        Role dormantRole = role == Role.DATA ? LockKeyNames.roleOf(key, lease) : Role.DATA;
+        Role dormantRole = LockKeyNames.missingRole(key, stored);
         if (dormantRole != Role.DATA) {
             index(dormant, LockKeyNames.lockOf(key, dormantRole), key, isAdded);
         }

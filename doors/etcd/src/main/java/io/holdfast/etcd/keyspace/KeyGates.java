@@ -114,6 +114,11 @@ final class KeyGates {
                     .ifPresent(it -> show(key, ByteString.copyFromUtf8(GateValues.pseudonym(it)), writes));
             writes.publish();
         }
+        for (String key : state.allGates()) {
+            KeyWrites writes = new KeyWrites(state, locks);
+            showLeader(LockKeyNames.lockOf(key, state.existing(key).getRole()), writes);
+            writes.publish();
+        }
     }
 
     private void show(String key, ByteString value, KeyWrites writes) {

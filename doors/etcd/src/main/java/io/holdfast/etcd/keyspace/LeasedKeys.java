@@ -1,6 +1,7 @@
 package io.holdfast.etcd.keyspace;
 
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
+import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;
 import io.holdfast.etcd.v1.Compare;
 import io.holdfast.etcd.v1.PutRequest;
@@ -192,10 +193,8 @@ final class LeasedKeys implements NewLockKeys {
     @Override
     public void assignRole(String key, @Nullable StoredKeyValue before, StoredKeyValue.Builder after) {
         long lease = after.getKv().getLease();
-        if (before != null && LockKeyNames.isRequest(before)) {
-            if (before.getIsInConflict() && before.getKv().getLease() != lease) {
-                throw inUse(LockKeyNames.lockName(key, before.getRole()));
-            }
+        if (before != null && (LockKeyNames.isRequest(before) || before.getKv().getLease() == lease)) {
+            keepRole(key, before, after.build());
             return;
         }
         after.clearIsInConflict();
@@ -214,6 +213,27 @@ final class LeasedKeys implements NewLockKeys {
                 .setOwner(LockKeyNames.owner(key, created.role, lease))
                 .setIsUntested(!created.isTested)
                 .setIsAheadOfOthers(!created.seesGate);
+    }
+
+    /** A request stays what it is, and so does a dormant key with the same lease. */
+    private void keepRole(String key, StoredKeyValue before, StoredKeyValue after) {
+        long lease = after.getKv().getLease();
+        if (LockKeyNames.isRequest(before)) {
+            int published = Math.min(after.getKv().getValue().size(), Bounds.MAX_VALUE_BYTES);
+            request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE + published / 4);
+        }
+        if (before.getKv().getLease() == lease) {
+            return;
+        }
+        if (before.getIsInConflict()) {
+            throw inUse(LockKeyNames.lockName(key, before.getRole()));
+        }
+        if (LockKeyNames.missingRole(key, after) == Role.QUEUE_KEY) {
+            // A single key that now ends with its lease is dormant for the lock above it.
+            NewKey dormant = new NewKey(key, Role.QUEUE_KEY, lease, false, false);
+            requirePermission(dormant);
+            check(dormant, true);
+        }
     }
 
     private static EtcdError.Thrown inUse(LockName name) {

@@ -37,6 +37,16 @@ final class LockKeyNames {
         return isLockName(key) ? Role.SINGLE_KEY : Role.DATA;
     }
 
+    /** {@return the role that a {@linkplain DormantKeys dormant key} must get; {@code DATA} for any other key} */
+    static Role missingRole(String key, StoredKeyValue stored) {
+        Role stated = stored.getRole();
+        if (stated != Role.DATA && stated != Role.SINGLE_KEY) {
+            return Role.DATA;
+        }
+        Role role = roleOf(key, stored.getKv().getLease());
+        return role == stated ? Role.DATA : role;
+    }
+
     /** Accepts decimal and hex, with or without a sign, {@code 0x}, leading zeros and capital letters. */
     private static boolean isNumber(String text, long number) {
         if (text.length() > MAX_LEASE_CHARS) {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -164,26 +165,61 @@ final class LockKeys {
         return token.value();
     }
 
-    private void withdraw(StoredKeyValue stored, boolean isExpired, KeyWrites ofGates) {
+    /** Ends the request of a key that no longer exists as such. */
+    void withdraw(StoredKeyValue stored, boolean isExpired, KeyWrites ofGates) {
         String key = KeyRange.text(stored.getKv().getKey());
-        locks.queues()
-                .withdraw(
-                        LockKeyNames.lockName(key, stored.getRole()),
-                        new LeaseOwner.OneShot(stored.getOwner()),
-                        isExpired);
+        String lock = LockKeyNames.lockOf(key, stored.getRole());
+        LeaseOwner.OneShot owner = new LeaseOwner.OneShot(stored.getOwner());
+        if (!state.keysInConflict().isEmpty()) {
+            passToKeyInConflict(lock, owner, ofGates);
+        }
+        locks.queues().withdraw(LockKeyNames.nameOf(lock), owner, isExpired);
         if (stored.getRole() == Role.QUEUE_KEY) {
-            gates.merge(LockKeyNames.lockOf(key, Role.QUEUE_KEY), Place.of(stored), ofGates);
+            gates.merge(lock, Place.of(stored), ofGates);
+        }
+    }
+
+    /** A key in conflict has no gate. If its client takes the lock now, it must overtake the waiters in the table. */
+    private void passToKeyInConflict(String lock, LeaseOwner.OneShot ended, KeyWrites ofGates) {
+        LockName name = LockKeyNames.nameOf(lock);
+        Optional<StoredKeyValue> next = Stream.concat(
+                        Stream.of(lock), state.queue(lock).stream().limit(1).map(Place::key))
+                .flatMap(key -> Stream.ofNullable(state.key(key)))
+                .filter(it -> it.getIsInConflict() && LockKeyNames.isRequest(it))
+                .filter(it -> LockKeyNames.lockOf(KeyRange.text(it.getKv().getKey()), it.getRole())
+                        .equals(lock))
+                .findFirst();
+        boolean isHolder = locks.queues()
+                .leader(name)
+                .filter(it -> LockKeyNames.isKey(it) && it.owner().equals(Optional.of(ended)))
+                .isPresent();
+        if (isHolder && next.isPresent() && !next.get().getOwner().equals(ended.id())) {
+            LeaseOwner.OneShot owner = new LeaseOwner.OneShot(next.get().getOwner());
+            locks.queues().withdraw(name, owner, false);
+            FencingToken token = locks.nextToken();
+            if (locks.queues().handOver(name, ended, owner, "", token)) {
+                granted(next.get(), token, ofGates);
+            }
         }
     }
 
     private void granted(StoredKeyValue stored, FencingToken token, KeyWrites ofGates) {
         String key = KeyRange.text(stored.getKv().getKey());
+        boolean isEarly = false;
+        if (stored.getRole() == Role.QUEUE_KEY) {
+            String lock = LockKeyNames.lockOf(key, Role.QUEUE_KEY);
+            gates.deleteBefore(lock, Place.of(stored), ofGates);
+            // Its client still waits for a key that is behind it in the table, and needs a later token than that one.
+            isEarly = isClosed()
+                    && (state.queue(lock).lower(Place.of(stored)) != null
+                            || !state.dormantKeys(lock).isEmpty());
+        }
         state.setKey(
                 key,
-                stored.toBuilder().setToken(token.value()).clearIsInConflict().build());
-        if (stored.getRole() == Role.QUEUE_KEY) {
-            gates.deleteBefore(LockKeyNames.lockOf(key, Role.QUEUE_KEY), Place.of(stored), ofGates);
-        }
+                stored.toBuilder()
+                        .setToken(isEarly ? 0 : token.value())
+                        .clearIsInConflict()
+                        .build());
     }
 
     // ---- changes of the lock table

@@ -62,6 +62,54 @@ class DormantKeysTest {
     }
 
     @Test
+    void a_queue_key_that_was_taken_for_a_single_key_gets_the_lock_of_its_queue() {
+        store.run(createIfMissing("job/000a", 10));
+        upgrade();
+
+        store.apply(store.acquire("job", "java"));
+        store.restart();
+
+        assertThat(holder("job")).isEqualTo("etcd:000a");
+        assertThat(store.table.lockCount()).isOne();
+    }
+
+    @Test
+    void a_key_that_waits_for_an_etcd_holder_overtakes_the_waiters_of_other_protocols() {
+        store.run(createIfMissing("job/a", 10));
+        store.run(put("job/b", "", 11));
+        store.apply(store.acquire("job", "java"));
+        upgrade();
+
+        store.run(revoke(10));
+        assertThat(holder("job")).isEqualTo("etcd:b");
+        store.run(revoke(11));
+        assertThat(holder("job")).isEqualTo("java");
+    }
+
+    @Test
+    void a_call_that_has_waited_for_a_dormant_key_gets_a_later_token() {
+        store.run(createIfMissing("job/a", 10));
+        store.run(put("job/b", "", 11));
+        Turn waiting = store.run(enqueue("job", 12, 1), Turn.parser());
+        upgrade();
+        store.run(revoke(10));
+        long seenByHolder = store.run(put("job/b", "works", 11)).getRevision();
+        store.run(revoke(11));
+
+        assertThat(store.run(check("job", waiting), Turn.parser()).getToken()).isGreaterThan(seenByHolder);
+    }
+
+    @Test
+    void a_gate_shows_the_value_of_its_leader_after_the_upgrade() {
+        store.apply(store.acquire("job", "java", HoldTerms.PLAIN.withValue("host-1")));
+        store.run(createIfMissing("job/a", 10));
+
+        upgrade();
+
+        assertThat(store.read("job/").getFirst().getValue().toStringUtf8()).isEqualTo("host-1");
+    }
+
+    @Test
     void a_renewal_makes_a_key_a_hold_if_the_store_has_room() {
         store.run(put("leader", "pg1", 10));
         IntStream.range(0, 20).forEach(i -> store.run(put("large/" + i, "x".repeat(250_000), 0)));
@@ -83,7 +131,8 @@ class DormantKeysTest {
         store.run(put("web/d", "", 13).setSender(shop));
         upgrade();
 
-        assertThat(List.of(keepAlive(13), keepAlive(13), delete("web/d")))
+        assertThat(List.of(
+                        put("web/d", "new", 13), keepAlive(13), keepAlive(13), put("web/d", "", 13), delete("web/d")))
                 .allSatisfy(it ->
                         assertThat(store.run(it.setSender(shop)).getError()).isEmpty());
     }

@@ -32,6 +32,19 @@ class GeneratedRecipesTest {
         search(HISTORIES, FeatureLevel.NEWEST, EnumSet.allOf(Variation.class));
     }
 
+    @Test
+    void the_keys_from_before_an_upgrade_keep_the_same_rules() {
+        int checked = 0;
+        for (long seed = 1; seed <= HISTORIES; seed++) {
+            try {
+                checked += new RecipeHistory(seed, 8, EnumSet.allOf(Variation.class)).runAcrossUpgrade() ? 1 : 0;
+            } catch (AssertionError | RuntimeException e) {
+                throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+            }
+        }
+        assertThat(checked).isGreaterThan(HISTORIES / 2);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "PLAIN_PUT, the holders of",

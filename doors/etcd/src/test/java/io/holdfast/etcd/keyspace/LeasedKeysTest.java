@@ -200,6 +200,19 @@ class LeasedKeysTest {
     }
 
     @Test
+    void a_single_key_that_gets_the_lease_of_its_name_requests_the_lock_above_it() {
+        store.run(put("job/b", "", 10));
+        store.apply(store.acquire("job", "java"));
+        assertThat(store.run(put("job/b", "", 11)).getError()).contains("another client uses the lock job");
+        store.apply(store.release("job", "java"));
+
+        store.run(put("job/b", "", 11));
+        store.apply(store.acquire("job", "java"));
+
+        assertThat(holder().owner()).hasToString("etcd:b");
+    }
+
+    @Test
     void a_hand_off_to_an_etcd_client_is_refused() {
         store.apply(store.acquire("job", "java"));
         store.run(createIfMissing("job/a", 10));

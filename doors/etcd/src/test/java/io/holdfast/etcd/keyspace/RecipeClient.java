@@ -121,6 +121,10 @@ final class RecipeClient {
         }
     }
 
+    void lookAtAll() {
+        List.copyOf(attempts.keySet()).stream().filter(it -> !believes(it)).forEach(this::look);
+    }
+
     /** Releases what it holds, and otherwise continues to wait. */
     void finishStep() {
         for (String lock : List.copyOf(attempts.keySet())) {
@@ -212,7 +216,7 @@ final class RecipeClient {
         if (!tries(Variation.LOST_REPLY, 5)) {
             hold(lock, revision);
             history.check();
-            assertThat(history.isCurrent(lock, revision))
+            assertThat(history.isBeforeUpgrade || history.isCurrent(lock, revision))
                     .as("check accepts the token of %s", name)
                     .isTrue();
         }

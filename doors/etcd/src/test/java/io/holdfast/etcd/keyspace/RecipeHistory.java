@@ -5,6 +5,7 @@ import static io.holdfast.etcd.keyspace.EtcdTable.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -46,6 +47,9 @@ final class RecipeHistory {
     final boolean hasOtherProtocol;
     final List<RecipeClient> clients = new ArrayList<>();
 
+    /** The lock table does not know all keys yet, so it is not asked about tokens. */
+    boolean isBeforeUpgrade;
+
     private final Map<String, Long> greatestToken = new HashMap<>();
     private final Set<String> knownHolds = new HashSet<>();
 
@@ -60,9 +64,17 @@ final class RecipeHistory {
 
     /** {@return the digest of the store at the end} Throws {@link AssertionError} if a rule is broken. */
     String run() {
+        addClients();
+        return continueToEnd();
+    }
+
+    private void addClients() {
         for (int i = 0; i < CLIENTS; i++) {
             clients.add(new RecipeClient(this, "client-" + i));
         }
+    }
+
+    private String continueToEnd() {
         for (int step = 0; step < STEPS; step++) {
             step();
             check();
@@ -74,6 +86,32 @@ final class RecipeHistory {
         String digest = store.table.digest();
         finish();
         return digest;
+    }
+
+    /**
+     * Runs some steps, raises the feature level, and runs the rest.
+     *
+     * @return false if the old rules have given a lock to two clients before that, so that nothing was checked
+     */
+    boolean runAcrossUpgrade() {
+        isBeforeUpgrade = true;
+        addClients();
+        try {
+            for (int step = random.nextInt(STEPS / 2); step > 0; step--) {
+                step();
+                clients.forEach(RecipeClient::lookAtAll); // so that each mistake of the old rules shows now
+                check();
+            }
+        } catch (AssertionError e) {
+            return false;
+        }
+        isBeforeUpgrade = false;
+        store.apply(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        if (!store.table.conflicts(1).isEmpty()) {
+            return false; // an operator must stop one of the clients
+        }
+        var unused = continueToEnd();
+        return true;
     }
 
     private void step() {

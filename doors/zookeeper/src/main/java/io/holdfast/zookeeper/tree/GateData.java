@@ -6,6 +6,8 @@ import io.holdfast.core.model.LockName;
 import io.holdfast.door.GateValues;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,11 +53,14 @@ record GateData(ZnodeTree tree, TreeUpdate update, KeyspaceQueues queues) {
 
     /** Replaces the data of all gates, because those of earlier feature levels can contain the id of an owner. */
     void hideOwners() {
+        Set<LockName> locks = new TreeSet<>();
         for (Znode gate : tree.gates()) {
             Znode.Claim claim = gate.claim();
             Optional<LockName> lock = claim != null ? Optional.of(claim.lock()) : LockNodeNames.lockAt(gate.path());
             lock.flatMap(queues::leader).ifPresent(leader -> replaceSilently(gate, pseudonym(leader)));
+            lock.ifPresent(locks::add);
         }
+        locks.forEach(lock -> showLeader(lock, null));
     }
 
     private void replaceSilently(Znode gate, String data) {

@@ -254,8 +254,9 @@ public final class TreeKeyspace implements HostedKeyspace {
     @Override
     public void onLevelRaised(int from, int to) {
         if (from < FeatureLevel.CLOSED_GATES && to >= FeatureLevel.CLOSED_GATES) {
-            // The lease time matters only when a node is deleted.
-            new GateData(tree, new TreeUpdate(tree, locks, 0), locks.queues()).hideOwners();
+            TreeUpdate update = new TreeUpdate(tree, locks, 0); // the lease time matters only for empty containers
+            new GateData(tree, update, locks.queues()).hideOwners();
+            messages.addAll(update.messages());
         }
     }
 

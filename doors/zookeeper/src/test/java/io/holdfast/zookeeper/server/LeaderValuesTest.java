@@ -57,11 +57,15 @@ class LeaderValuesTest {
         waiter.create("/job", PERSISTENT);
         old.acquire("job", "java");
         waiter.create("/job/n_", EPHEMERAL_SEQUENTIAL);
+        waiter.create("/led", PERSISTENT);
+        old.acquire("led", "java", HoldTerms.PLAIN.withValue("host-1"));
+        waiter.create("/led/n_", EPHEMERAL_SEQUENTIAL);
         assertThat(waiter.data(FIRST_GATE)).isEqualTo("holdfast:java");
 
         old.apply(new Command.RaiseFeatureLevel(FeatureLevel.CLOSED_GATES));
 
         assertThat(waiter.data(FIRST_GATE)).isEqualTo(PSEUDONYM_OF_JAVA);
+        assertThat(waiter.data("/led/n_0000000000")).isEqualTo("host-1");
     }
 
     @Test
