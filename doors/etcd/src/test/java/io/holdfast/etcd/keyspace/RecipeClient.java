@@ -252,17 +252,21 @@ final class RecipeClient {
     }
 
     private void takeOver(String lock, RecipeClient holder) {
-        long oldToken = holder.attempts.remove(lock).token;
+        long oldToken = holder.attempts.get(lock).token;
         Compare.Builder unchanged = Compare.newBuilder()
                 .setKey(bytes(lock))
                 .setTarget(Compare.Target.MOD)
                 .setModRevision(read(lock).getKvs(0).getModRevision());
-        long revision = commit(TxnRequest.newBuilder().addCompare(unchanged).addSuccess(putOperation(lock)), true)
-                .orElseThrow();
+        Optional<Long> revision =
+                commit(TxnRequest.newBuilder().addCompare(unchanged).addSuccess(putOperation(lock)), true);
+        if (revision.isEmpty()) {
+            return; // the key is from before an upgrade, and a lock-delay is ahead of it
+        }
+        holder.attempts.remove(lock);
         assertThat(history.isCurrent(lock, oldToken))
                 .as("check accepts the token from before a takeover")
                 .isFalse();
-        tookFreeLock(lock, revision);
+        tookFreeLock(lock, revision.get());
     }
 
     private void enterQueue(String lock) {
