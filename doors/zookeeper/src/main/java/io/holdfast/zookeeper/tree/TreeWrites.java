@@ -288,8 +288,9 @@ final class TreeWrites {
                 && acl.stream().allMatch(it -> it.isOnlyFor(access.caller()));
     }
 
+    /** A parent that the caller cannot change is also the parent of other principals' nodes, so it stays open. */
     private String creatorOf(KeeperRequest.Create request) {
-        return KeeperRequest.Grant.isOpen(request.acl()) ? "" : access.caller();
+        return KeeperRequest.Grant.isOpen(request.acl()) || !access.canWrite(request.path()) ? "" : access.caller();
     }
 
     /** The client looks at all nodes of its multi, also at those after the part that has failed. */

@@ -161,6 +161,17 @@ class KeeperPermissionsTest {
     }
 
     @Test
+    void a_parent_outside_the_permission_keeps_nobody_out() {
+        allow("shop", "apps/shop/");
+        allow("mail", "apps/mail/");
+        var parent = new CreateRequest("/apps", new byte[0], ZooDefs.Ids.CREATOR_ALL_ACL, PERSISTENT.toFlag());
+
+        assertThat(as("shop").call(OpCode.create, parent).error()).isZero();
+
+        assertThat(as("mail").tryCreate("/apps/mail", PERSISTENT)).isZero();
+    }
+
+    @Test
     void the_acl_of_a_creator_without_a_name_is_refused() {
         node.principals.clear();
 
