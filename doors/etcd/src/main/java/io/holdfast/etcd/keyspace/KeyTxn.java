@@ -79,7 +79,7 @@ final class KeyTxn {
             throw EtcdError.KEY_NOT_FOUND.exception();
         }
         if (put.getLease() != 0) {
-            LeaseRecord lease = request.liveLease(put.getLease());
+            LeaseRecord lease = request.usableLease(put.getLease());
             if (lease == null) {
                 throw EtcdError.LEASE_NOT_FOUND.exception();
             }

@@ -48,14 +48,10 @@ final class LeaseRequests {
                 .setOwner(request.sender().name()));
     }
 
-    /**
-     * Renews a lease. The answer for an unknown lease has the TTL 0, and so has that for a lease from before a restore:
-     * its client can have got a lock after the backup, and only the end of the lease tells it of the loss (invariant
-     * I10).
-     */
+    /** Renews a lease. The answer for an unknown lease has the TTL 0. */
     LeaseResponse keepAlive(long id) {
-        LeaseRecord lease = request.liveLease(id);
-        if (lease == null || lease.getRestores() != request.restores()) {
+        LeaseRecord lease = request.usableLease(id);
+        if (lease == null) {
             return LeaseResponse.newBuilder().setID(id).build();
         }
         request.requireUse(lease);

@@ -44,7 +44,7 @@ final class QueuedCalls {
                 : new LeaseRequests(request)
                         .grant(0, DEFAULT_TTL_SECONDS, random)
                         .getID();
-        LeaseRecord live = request.liveLease(lease);
+        LeaseRecord live = request.usableLease(lease);
         if (live == null) {
             throw EtcdError.LEASE_NOT_FOUND.exception();
         }
@@ -102,7 +102,7 @@ final class QueuedCalls {
         StoredKeyValue stored = request.find(LockKeyNames.queueKey(lock, lease));
         if (stored == null
                 || stored.getKv().getCreateRevision() != createRevision
-                || request.liveLease(lease) == null) {
+                || request.usableLease(lease) == null) {
             throw EtcdError.SESSION_EXPIRED.exception();
         }
         Turn.Builder turn = Turn.newBuilder()

@@ -179,6 +179,13 @@ final class KeyWatch {
                 && !pass(open.first(), List.of(KeyEvent.newBuilder().setKv(key).build()))) {
             return false;
         }
+        // Only a gate changes without a new mod revision. Its waiters must continue, so they get its current value.
+        if (key.getVersion() > 1 && key.getModRevision() == key.getCreateRevision()) {
+            KeyEvent.Builder put = KeyEvent.newBuilder().setKv(key.toBuilder().setModRevision(open.last()));
+            if (!pass(open.last(), List.of(put.build()))) {
+                return false;
+            }
+        }
         gap = null;
         return true;
     }

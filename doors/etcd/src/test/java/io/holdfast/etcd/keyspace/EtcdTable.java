@@ -22,6 +22,7 @@ import io.holdfast.etcd.v1.EtcdReply;
 import io.holdfast.etcd.v1.KeyValue;
 import io.holdfast.etcd.v1.LeaseResponse;
 import io.holdfast.etcd.v1.RangeResponse;
+import io.holdfast.etcd.v1.Turn;
 import java.util.List;
 import java.util.Optional;
 
@@ -45,13 +46,18 @@ public final class EtcdTable {
         run(EtcdCommands.grantCommand(lease, ttlSeconds), LeaseResponse.parser());
     }
 
+    /** Enters the queue of a lock with a new lease. */
+    public void waitInQueue(String lock) {
+        run(EtcdCommands.enqueue(lock, 0, 1).setRandom(1), Turn.parser());
+    }
+
     /** {@return the keys with a prefix, the oldest first} */
     List<KeyValue> read(String prefix) {
         return run(EtcdCommands.command().setRange(EtcdCommands.prefix(prefix)), RangeResponse.parser())
                 .getKvsList();
     }
 
-    List<String> keys(String prefix) {
+    public List<String> keys(String prefix) {
         return read(prefix).stream().map(it -> KeyRange.text(it.getKey())).toList();
     }
 

@@ -332,6 +332,21 @@ class EtcdPortTest {
     }
 
     @Test
+    void a_watch_of_a_gate_from_before_the_history_gets_its_new_value() {
+        node.apply(node.store.acquire("job", "first"), node.store.acquire("job", "java"));
+        node.store.waitInQueue("job");
+        String gate = node.store.keys("job/").getFirst();
+        long seen = node.store.keyspace().revision();
+        node.apply(node.store.release("job", "first"));
+        dropHistory();
+
+        Responses watch = client.open("watch", watch(gate, seen + 1));
+        watch.next();
+
+        assertThat(value(event(watch.next()))).isEqualTo("holdfast:hidden-38a0963a6364");
+    }
+
+    @Test
     void a_waiter_that_resumes_before_the_history_sees_a_deletion_in_the_history() {
         long put = revision(client.call("kv/put", put("key", "holder")));
         dropHistory();
