@@ -28,6 +28,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
@@ -101,7 +102,11 @@ final class RecipeClient {
     }
 
     boolean believes(String lock) {
-        return attempts.containsKey(lock) && attempts.get(lock).token != 0;
+        return attempts.containsKey(lock) && attempt(lock).token != 0;
+    }
+
+    private Attempt attempt(String lock) {
+        return Objects.requireNonNull(attempts.get(lock));
     }
 
     void act(String lock) {
@@ -112,12 +117,12 @@ final class RecipeClient {
             restart();
         } else if (random.nextInt(believes(lock) ? 2 : 6) == 0) {
             release(lock);
-        } else if (lock.equals("z") && attempts.get(lock).turn.isEmpty() && tries(Variation.REPLACEMENT, 3)) {
+        } else if (lock.equals("z") && attempt(lock).turn.isEmpty() && tries(Variation.REPLACEMENT, 3)) {
             replace(lock);
         } else if (!believes(lock)) {
             look(lock);
         } else if (!history.sortsByModRevision) {
-            send(put(attempts.get(lock).key, name, lease));
+            send(put(attempt(lock).key, name, lease));
         }
     }
 
@@ -137,7 +142,9 @@ final class RecipeClient {
     }
 
     private void release(String lock) {
-        send(delete(attempts.remove(lock).key));
+        String key = attempt(lock).key;
+        attempts.remove(lock);
+        send(delete(key));
     }
 
     /** {@return the reply; empty if the port has refused the request} */
@@ -223,7 +230,7 @@ final class RecipeClient {
     }
 
     private void hold(String lock, long token) {
-        Attempt attempt = attempts.get(lock);
+        Attempt attempt = attempt(lock);
         attempts.put(lock, new Attempt(attempt.key, attempt.turn, token));
         history.holds(lock, token);
     }
@@ -252,7 +259,7 @@ final class RecipeClient {
     }
 
     private void takeOver(String lock, RecipeClient holder) {
-        long oldToken = holder.attempts.get(lock).token;
+        long oldToken = holder.attempt(lock).token;
         Compare.Builder unchanged = Compare.newBuilder()
                 .setKey(bytes(lock))
                 .setTarget(Compare.Target.MOD)
@@ -324,7 +331,7 @@ final class RecipeClient {
 
     /** Finds its key by its value, and holds the lock if that key is the oldest. */
     private void look(String lock) {
-        Optional<Turn> call = attempts.get(lock).turn;
+        Optional<Turn> call = attempt(lock).turn;
         if (call.isPresent()) {
             long token = store.run(check(lock, call.get()), Turn.parser()).getToken();
             if (token != 0) {
