@@ -23,7 +23,7 @@ final class RandomEtcdCommands {
 
     Command next() {
         EtcdCommand.Builder command = EtcdCommand.newBuilder();
-        long lease = 1 + random.nextInt(3);
+        long lease = 1L + random.nextInt(3);
         switch (random.nextInt(16)) {
             case 0, 1, 2 -> command.getGrantBuilder().setID(lease).setTTL(random.nextBoolean() ? 2 : 600);
             case 3 -> command.getRevokeBuilder().setID(lease);
