@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.errorprone.annotations.FormatMethod;
+import com.google.errorprone.annotations.FormatString;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -109,7 +110,8 @@ final class EtcdProbe {
 
     /** Sends the fields of a request, in which single quotes stand for double quotes. It must succeed. */
     @FormatMethod
-    private JsonNode call(String token, String path, String fields, Object... values) throws IOException {
+    private JsonNode call(String token, String path, @FormatString String fields, Object... values)
+            throws IOException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + address + "/v3/" + path))
                 .version(HttpClient.Version.HTTP_1_1)
                 .timeout(NodeProbe.TIMEOUT)
