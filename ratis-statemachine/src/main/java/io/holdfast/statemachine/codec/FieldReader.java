@@ -148,14 +148,19 @@ final class FieldReader {
 
     private long varint() {
         long value = 0;
-        for (int shift = 0; shift < Long.SIZE; shift += 7) {
+        for (int shift = 0; shift < Long.SIZE - 1; shift += 7) {
             byte next = bytes[take(1)];
             value |= (next & 0x7FL) << shift;
             if (next >= 0) {
                 return value;
             }
         }
-        throw new IllegalArgumentException("a number has more than 64 bits");
+        // Only the sign is left. Writers produce no other byte, and protobuf would read it differently.
+        int tenth = Byte.toUnsignedInt(bytes[take(1)]);
+        if (tenth != 1) {
+            throw new IllegalArgumentException("the tenth byte of a number is " + tenth + ", but must be 1");
+        }
+        return value | Long.MIN_VALUE;
     }
 
     private long lowestFirst(int count) {
