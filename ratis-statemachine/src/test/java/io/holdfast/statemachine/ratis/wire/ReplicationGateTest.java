@@ -129,8 +129,8 @@ class ReplicationGateTest {
 
     @Test
     void other_entries_wait_while_entries_are_written_but_heartbeats_do_not() throws Exception {
-        CompletableFuture<?> first = CompletableFuture.runAsync(() -> append(2));
-        isWriting.await();
+        CompletableFuture<?> first = CompletableFuture.runAsync(() -> append(2), Thread::startVirtualThread);
+        assertThat(isWriting.await(30, TimeUnit.SECONDS)).isTrue();
 
         assertThatThrownBy(() -> gate.append(entries(5))).isInstanceOf(ReplicationGate.BusyException.class);
         gate.append(entries(0));
