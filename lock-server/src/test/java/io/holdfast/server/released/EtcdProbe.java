@@ -110,8 +110,7 @@ final class EtcdProbe {
 
     /** Sends the fields of a request, in which single quotes stand for double quotes. It must succeed. */
     @FormatMethod
-    private JsonNode call(String token, String path, @FormatString String fields, Object... values)
-            throws IOException {
+    private JsonNode call(String token, String path, @FormatString String fields, Object... values) throws IOException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + address + "/v3/" + path))
                 .version(HttpClient.Version.HTTP_1_1)
                 .timeout(NodeProbe.TIMEOUT)
