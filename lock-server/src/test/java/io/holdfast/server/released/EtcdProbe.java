@@ -17,6 +17,7 @@ import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -24,8 +25,6 @@ import java.util.stream.Stream;
 final class EtcdProbe {
     /** Keys with a lease from a plain put. From feature level 9 on, they become locks at a renewal. */
     static final String LEASED_KEYS = "~leased/";
-
-    private static final String ALL_KEYS = "'key': 'AA==', 'range_end': 'AA=='";
 
     private final String address;
 
@@ -85,7 +84,8 @@ final class EtcdProbe {
     /** {@return the keys, their first values from the history, and the leases} */
     List<String> content() throws IOException {
         List<String> lines = new ArrayList<>();
-        JsonNode keys = call(ADMIN_TOKEN, "kv/range", ALL_KEYS).path("kvs");
+        JsonNode all = call(ADMIN_TOKEN, "kv/range", "'key': 'AA==', 'range_end': 'AA=='");
+        JsonNode keys = all.path("kvs");
         lines.add("etcd has " + keys.size());
         for (JsonNode key : keys) {
             String name = new String(key.path("key").binaryValue(), ISO_8859_1);
@@ -116,7 +116,7 @@ final class EtcdProbe {
                 .timeout(NodeProbe.TIMEOUT)
                 .header("Authorization", token)
                 .POST(HttpRequest.BodyPublishers.ofString(
-                        "{" + String.format(fields, values).replace('\'', '"') + "}"))
+                        "{" + String.format(Locale.ROOT, fields, values).replace('\'', '"') + "}"))
                 .build();
         try (HttpClient http = HttpClient.newHttpClient()) {
             HttpResponse<String> response = http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
