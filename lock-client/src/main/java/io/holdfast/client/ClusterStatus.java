@@ -39,7 +39,7 @@ public record ClusterStatus(String cluster, Optional<String> leader, long term, 
      * @param isReachable whether it answered
      * @param appliedIndex the last log index that it has applied; −1 if it did not answer
      * @param digest a hash of its state, which is equal on all nodes with the same applied index; empty if the node did
-     *     not answer, or has too many leases to compute it quickly
+     *     not answer, or has too much data to compute it quickly
      * @param leases the number of leases in its state
      * @param version the version of its software
      * @param featureLevel the feature level of its state, at least 1; 0 if it did not answer

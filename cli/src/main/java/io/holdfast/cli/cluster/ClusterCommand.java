@@ -34,7 +34,7 @@ public final class ClusterCommand {
             footer = {
                 "",
                 "Nodes with the same applied index have the same digest; if not, report it. With more than 100,000"
-                        + " leases no digest is shown; 'backup' shows it.",
+                        + " leases or 64 MiB of data no digest is shown; 'backup' shows it.",
                 "'holdfast doctor' shows more, and what to do.",
                 "With -o json: cluster, clusterId, leader, term, problems[], nodes[] (id, endpoint, role, reachable,"
                         + " appliedIndex, digest, leases, version, serving, troubles[] (kind, message), featureLevel,"

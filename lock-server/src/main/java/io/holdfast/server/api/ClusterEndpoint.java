@@ -52,9 +52,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Implements the gRPC service for the cluster: status, members, leadership, snapshots, backups and limits. */
 public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImplBase {
-    /** With more leases, a digest would block the node for more than some tenths of a second. */
-    public static final int MAX_DIGEST_LEASES = 100_000;
-
     private static final long STATUS_TIMEOUT_MILLIS = 1_200;
     private static final Duration DEFAULT_CATCH_UP = Duration.ofMinutes(5);
     private static final long MIN_CATCH_UP_MILLIS = 1_000;
@@ -69,6 +66,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
     private final BackupSender backups;
     private final CommandMapper commands;
     private final ResponseMapper responses;
+    private final StateDigests digests;
 
     ClusterEndpoint(
             Identity identity,
@@ -89,6 +87,14 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         this.backups = backups;
         this.commands = commands;
         this.responses = responses;
+        this.digests = new StateDigests(
+                query -> router.readHere(() -> store.readStale(query)), ClusterEndpoint::after, System::nanoTime);
+    }
+
+    private static Runnable after(Duration delay, Runnable action) {
+        CompletableFuture<Void> run = CompletableFuture.runAsync(
+                action, CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS, Runnable::run));
+        return () -> run.cancel(false);
     }
 
     @Override
@@ -97,7 +103,9 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         LeaderRouter.answer(
                 ClusterServiceGrpc.getGetNodeStatusMethod(),
                 out,
-                router.readHere(() -> isKnown ? status(request.getDigest()) : withoutData(status(false))));
+                isKnown && request.getDigest()
+                        ? digests.request().thenCompose(state -> router.readHere(() -> status(state)))
+                        : router.readHere(() -> isKnown ? status() : withoutData(status())));
     }
 
     /** A node that does not know the permissions yet tells everybody its state, but nothing about the data. */
@@ -109,11 +117,15 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         return status.toBuilder().clearLeases().clearDigest().build();
     }
 
-    private GetNodeStatusResponse status(boolean hasDigest) {
-        GetNodeStatusResponse.Builder status = GetNodeStatusResponse.newBuilder();
-        Answer<GetNodeStatusResponse.Builder> state = store.readStale(table -> status.setLeases(table.leaseCount())
-                .setFeatureLevel(table.featureLevel())
-                .setDigest(hasDigest && table.leaseCount() <= MAX_DIGEST_LEASES ? table.digest() : ""));
+    private GetNodeStatusResponse status() {
+        return status(store.readStale(table -> StateDigests.Summary.of(table, "")));
+    }
+
+    private GetNodeStatusResponse status(Answer<StateDigests.Summary> state) {
+        GetNodeStatusResponse.Builder status = GetNodeStatusResponse.newBuilder()
+                .setLeases(state.value().leases())
+                .setFeatureLevel(state.value().featureLevel())
+                .setDigest(state.value().digest());
         Cluster.View view = cluster.view();
         Health health = operations.health();
         status.setCluster(identity.cluster())
@@ -168,7 +180,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
         MemberStatus.Builder answer = MemberStatus.newBuilder().setMember(member(member));
         boolean isKnown = isCallerKnown();
         CompletionStage<GetNodeStatusResponse> status =
-                member.id().equals(identity.nodeId()) ? router.readHere(() -> status(false)) : peers.status(member);
+                member.id().equals(identity.nodeId()) ? router.readHere(() -> status()) : peers.status(member);
         return status.toCompletableFuture()
                 .copy()
                 .orTimeout(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)

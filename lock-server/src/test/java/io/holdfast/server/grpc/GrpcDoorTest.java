@@ -25,8 +25,8 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.SessionId;
-import io.holdfast.server.api.ClusterEndpoint;
 import io.holdfast.server.api.GrpcConfig;
+import io.holdfast.server.api.StateDigests;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.ClusterServiceGrpc;
@@ -230,14 +230,14 @@ class GrpcDoorTest {
 
     @Test
     void a_node_with_many_leases_is_not_blocked_by_a_digest() {
-        for (int i = 0; i < ClusterEndpoint.MAX_DIGEST_LEASES; i++) {
+        for (int i = 0; i < StateDigests.MAX_LEASES; i++) {
             open(i);
         }
         GetNodeStatusRequest request =
                 GetNodeStatusRequest.newBuilder().setDigest(true).build();
         assertThat(door.status().getNodeStatus(request).getDigest()).isNotEmpty();
 
-        open(ClusterEndpoint.MAX_DIGEST_LEASES);
+        open(StateDigests.MAX_LEASES);
 
         assertThat(door.status().getNodeStatus(request).getDigest()).isEmpty();
     }
