@@ -37,6 +37,23 @@ class CommandBudgetTest {
         store.run(repeating(1_000, "RPUSH", "jobs", "x".repeat(1_000)));
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {FeatureLevel.ZOOKEEPER, FeatureLevel.CLOSED_GATES})
+    void the_commands_of_an_entry_do_not_multiply_its_expiry(int featureLevel) {
+        RedisTable store = new RedisTable(featureLevel);
+        for (int i = 0; i < 5_000; i++) {
+            store.run("SET", "no lock\n" + i, "v", "PX", "10");
+        }
+        store.nowNanos += RedisTable.SECOND;
+
+        List<Outcome> outcomes = store.apply(
+                List.of(RedisTable.command(List.of("GET", "no lock\n4999")), RedisTable.command(List.of("DBSIZE"))));
+
+        assertThat(RedisTable.reply(outcomes.get(0))).isEqualTo(RedisReply.NULL);
+        assertThat(RedisTable.reply(outcomes.get(1)))
+                .isEqualTo(new RedisReply.Int(featureLevel == FeatureLevel.CLOSED_GATES ? 4_000 : 2_000));
+    }
+
     @Test
     void a_reply_that_is_too_large_is_refused_with_the_limit() {
         redis.run("SET", "v", "x".repeat(60_000));

@@ -59,7 +59,7 @@ public final class Keyspace {
 
     private static final String NO_PERMISSION = "NOPERM this user has no permissions to ";
 
-    /** Most keys that one command removes because they are due. Other due keys count as missing. */
+    /** Most keys that are removed at a time because they are due. Other due keys count as missing. */
     private static final int EXPIRY_BATCH = 1_000;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -133,10 +133,26 @@ public final class Keyspace {
      * @return the reply and published messages
      */
     public Result execute(long leaseTimeNanos, List<String> command, Budget newBudget) {
+        expireDue(leaseTimeNanos); // a waiting client of another protocol gets the lock before this command
+        return executeNow(command, newBudget);
+    }
+
+    /**
+     * Runs a command of a log entry, which has begun with {@link #expireDue}. Expiry has no budget, so from
+     * {@link FeatureLevel#CLOSED_GATES} on the commands of the entry do not repeat it (invariant I8).
+     */
+    Result executeInEntry(long leaseTimeNanos, List<String> command, Budget newBudget) {
+        if (holds.featureLevel() < FeatureLevel.CLOSED_GATES) {
+            return execute(leaseTimeNanos, command, newBudget);
+        }
+        nowMillis = Math.ceilDiv(leaseTimeNanos, NANOS_PER_MILLI);
+        return executeNow(command, newBudget);
+    }
+
+    private Result executeNow(List<String> command, Budget newBudget) {
         budget = newBudget;
         work = 0;
         randomDraws = 0;
-        expireDue(leaseTimeNanos); // a waiting client of another protocol gets the lock before this command
         try {
             access = KeyAccess.of(command);
             bytesPerAccessCheck = access.bytesPerCheck();

@@ -123,7 +123,7 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         Keyspace.Result result;
         Optional<RuntimeException> bug = Optional.empty();
         try {
-            result = keyspace.execute(leaseTimeNanos, KeyRecord.split(command.latin1()), budget);
+            result = keyspace.executeInEntry(leaseTimeNanos, KeyRecord.split(command.latin1()), budget);
         } catch (RuntimeException e) {
             // A bug. It happens on every node, and must not stop all of them at this log entry.
             bug = Optional.of(e);
@@ -272,6 +272,9 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         }
 
         private static Optional<LockName> toLockName(String key) {
+            if (key.length() > Bounds.MAX_NAME_BYTES) {
+                return Optional.empty(); // without a copy, because expiry has no budget
+            }
             String name = new String(key.getBytes(ISO_8859_1), UTF_8);
             // Invalid UTF-8 is replaced, so the bytes differ.
             return Bounds.name(name).isEmpty() && bytes(name).equals(key)
