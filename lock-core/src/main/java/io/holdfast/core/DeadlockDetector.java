@@ -351,12 +351,17 @@ final class DeadlockDetector {
         private List<WaitForEdge> shortestCycle() {
             Deque<PathStep> open = new ArrayDeque<>();
             NavigableSet<Long> seen = new TreeSet<>();
+            NavigableSet<Long> seenOwners = new TreeSet<>();
             open.add(new PathStep(newWaiter, null, null));
             for (PathStep step = open.poll(); step != null; step = open.poll()) {
                 for (Blocker blocker : blockers(step.waiter)) {
                     WaitForEdge edge = step.waiter.lease.waitsFor(blocker.lease, blocker.name, blocker.isHolder);
                     if (blocker.lease == session) {
                         return path(step, edge);
+                    }
+                    // An owner can block many waiters, and its own waiters count as steps only once.
+                    if (!seenOwners.add(blocker.lease.sequence)) {
+                        continue;
                     }
                     for (QueuedWaiter next : blocker.lease.waits()) {
                         if (seen.add(next.sequence)) {

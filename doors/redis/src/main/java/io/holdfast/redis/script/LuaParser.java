@@ -25,6 +25,10 @@ final class LuaParser {
     private final LuaLexer lexer;
     private final LuaDialect dialect;
     private Scope scope = new Scope(null, 0);
+
+    /** The number of visible variables with each name, in all functions. A global name then needs no search. */
+    private final Map<String, Integer> declared = new TreeMap<>();
+
     private int levels;
 
     private int expressionLevels;
@@ -276,6 +280,7 @@ final class LuaParser {
         declare(names);
         Block body = block();
         expectEnd("function", line);
+        endScope(0);
         scope = enclosing;
         return new LuaNode.Definition(
                 names.size() - (function.hasVarargs ? 1 : 0),
@@ -298,7 +303,7 @@ final class LuaParser {
     private Expression variable() {
         int line = lexer.line;
         String name = name();
-        Expression found = find(name, scope);
+        Expression found = declared.containsKey(name) ? find(name, scope) : null;
         return found != null ? found : new LuaNode.Global(name, line);
     }
 
@@ -327,6 +332,7 @@ final class LuaParser {
         for (String name : names) {
             scope.locals.add(new Variable(name, scope.visible.getOrDefault(name, -1)));
             scope.visible.put(name, scope.locals.size() - 1);
+            declared.merge(name, 1, Integer::sum);
         }
         if (scope.locals.size() > MAX_LOCALS) {
             throw lexer.error("too many local variables (limit is " + MAX_LOCALS + ") in "
@@ -341,6 +347,7 @@ final class LuaParser {
     private void endScope(int firstSlot) {
         while (scope.locals.size() > firstSlot) {
             Variable ended = scope.locals.removeLast();
+            declared.computeIfPresent(ended.name, (name, count) -> count == 1 ? null : count - 1);
             scope.visible.compute(ended.name, (name, slot) -> ended.hiddenSlot < 0 ? null : ended.hiddenSlot);
         }
     }
