@@ -1,0 +1,70 @@
+package io.holdfast.server.fuzz;
+
+import io.holdfast.core.command.Command;
+import java.util.List;
+
+/**
+ * Generates one input of the search: the clients of a door fill the store, time can pass, and then a door sends a log
+ * entry. All doors use the lock {@link #LOCK}, so that they meet each other's holders and waiters.
+ */
+final class PriceInput {
+    static final String LOCK = "lock1";
+
+    /** Redis and Lua have the most commands and functions, so they come more often. */
+    private static final List<String> DOORS =
+            List.of("native", "native", "redis", "redis", "redis", "lua", "lua", "lua", "etcd", "zookeeper");
+
+    /** Leases that expire have this TTL, and all others the long one. */
+    static final int SHORT_SECONDS = 10;
+
+    static final int LONG_SECONDS = 3_000;
+
+    /** The inputs of one door. */
+    interface DoorLoad {
+        /** Fills the store with this many elements. */
+        void prepare(int count);
+
+        /** Applies one entry with up to this many commands. */
+        void act(int copies);
+    }
+
+    private PriceInput() {}
+
+    static void run(Choices choices, MeteredTable table) {
+        String door = choices.pick("door", DOORS);
+        DoorLoad load = load(door, choices, table);
+        load.prepare(choices.number("count", 1, 100, 300, 1_000, 5_000, 30_000));
+        if (choices.sometimes("other door")) {
+            String other = choices.pick("second", DOORS);
+            if (!other.equals(door)) {
+                load = load(other, choices, table);
+                load.prepare(choices.number("second count", 1, 100, 3_000));
+            }
+        }
+        if (choices.sometimes("digest")) {
+            table.digest();
+        }
+        boolean expires = choices.pick("expiry", "yes", "no").equals("yes");
+        table.pass(expires ? (SHORT_SECONDS + 1) * MeteredTable.SECOND : 0);
+        if (choices.number("fuzzer", 0, 0, 0, 0, 0, 0, 0, 0, 0, 3) == 0) {
+            load.act(choices.number("copies", 1, 30, 300, MeteredTable.ENTRY_COMMANDS));
+        } else {
+            RandomEntries entries = new RandomEntries(choices.nextLong(), 100_000, table.table.featureLevel());
+            for (int i = 0; i < choices.number("fuzzer"); i++) {
+                List<Command> entry = entries.next();
+                table.fill("fuzzer", entry.size(), entry::get);
+            }
+        }
+        table.expire(door + " expiry");
+    }
+
+    static DoorLoad load(String door, Choices choices, MeteredTable table) {
+        return switch (door) {
+            case "native" -> new NativeLoad(choices, table);
+            case "redis" -> new RedisLoad(choices, table);
+            case "lua" -> new LuaLoad(choices, table);
+            case "etcd" -> new EtcdLoad(choices, table);
+            default -> new ZooKeeperLoad(choices, table);
+        };
+    }
+}
