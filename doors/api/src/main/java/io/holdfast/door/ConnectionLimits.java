@@ -3,16 +3,21 @@ package io.holdfast.door;
 /** Counts the memory of one connection, and how often its client reaches a limit (invariant I8). Thread safe. */
 @FunctionalInterface
 public interface ConnectionLimits {
+    /** {@return the memory of the connection} */
+    ConnectionBuffers.Account buffers();
+
     /**
      * Changes the count of memory. If all connections together hold too much, the one that holds most is closed.
      *
      * @param bytes the bytes that were added; negative if they were freed
      */
-    void add(long bytes);
+    default void add(long bytes) {
+        buffers().add(bytes);
+    }
 
     /** {@return whether connections that have work should stop reading, because all together hold much memory} */
     default boolean isScarce() {
-        return false;
+        return buffers().isScarce();
     }
 
     /** Reports that a request was refused because of its size. */

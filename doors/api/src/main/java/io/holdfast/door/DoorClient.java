@@ -3,6 +3,7 @@ package io.holdfast.door;
 import io.holdfast.core.model.Bytes;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -52,10 +53,18 @@ public interface DoorClient {
      * @param command encodes the command with the permissions of its caller
      * @param keepsOrReturnsLock whether the limit of requests per second does not apply. It does not apply either if
      *     the keyspace recognizes the command of a holder
-     * @return the reply of the keyspace or of {@link FrontDoor#refuse}, on any thread. It fails if the outcome is
-     *     unknown; all later commands then fail too, and the door must close the connection
+     * @param reply gets the reply of the keyspace or of {@link FrontDoor#refuse}, on any thread. It fails if the
+     *     outcome is unknown; all later commands then fail too, and the door must close the connection. A listener that
+     *     needs {@link #replyInLogOrder} must be added before this call, because the reply can arrive during it
      */
-    CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock);
+    void submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock, CompletableFuture<Bytes> reply);
+
+    /** {@return the reply to a command} See {@link #submit(Function, boolean, CompletableFuture)}. */
+    default CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock) {
+        CompletableFuture<Bytes> reply = new CompletableFuture<>();
+        submit(command, keepsOrReturnsLock, reply);
+        return reply;
+    }
 
     /**
      * Delivers the replies to all later commands on the thread of {@link OpenDoor#onMessage}, in log order with the

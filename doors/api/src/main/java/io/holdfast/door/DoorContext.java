@@ -21,6 +21,14 @@ public interface DoorContext {
     ScheduledExecutorService timer();
 
     /**
+     * Runs a task on the thread of {@link OpenDoor#onMessage}, unless the node stops. State that only this thread uses
+     * needs no lock, for which the threads of the connections would have to wait.
+     *
+     * @param task must be short
+     */
+    void onMessageThread(Runnable task);
+
+    /**
      * Sends a command of the door itself to the leader, such as the renewal of many sessions. No permissions and no
      * limit of requests apply, and it has no order with other commands. Any thread can call this.
      *

@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +61,7 @@ final class DoorConnection implements DoorClient {
         this.maxCommandBytes = maxCommandBytes;
         this.credentials = ifKnown(access::withoutCredentials);
         this.connection = connection;
-        this.commands = new OrderedCommands(endpoint, connection);
+        this.commands = new OrderedCommands(endpoint, connection, limits.buffers());
     }
 
     @Override
@@ -154,15 +153,21 @@ final class DoorConnection implements DoorClient {
     }
 
     @Override
-    public CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock) {
+    public void submit(
+            Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock, CompletableFuture<Bytes> reply) {
         Optional<Caller> caller = credentials.get();
         if (caller.isEmpty()) {
-            return access.knowsPermissions()
-                    ? refuse(Refusal.NOT_AUTHENTICATED, "the client has no valid access token")
-                    : refuse(Refusal.UNAVAILABLE, "the node does not know the permissions yet; try again later");
+            reply.complete(
+                    access.knowsPermissions()
+                            ? refuse(Refusal.NOT_AUTHENTICATED, "the client has no valid access token")
+                            : refuse(
+                                    Refusal.UNAVAILABLE,
+                                    "the node does not know the permissions yet; try again later"));
+            return;
         }
         if (endpoint.isTooNew()) {
-            return CompletableFuture.completedFuture(DoorEndpoint.beingUpgraded(endpoint.door()));
+            reply.complete(DoorEndpoint.beingUpgraded(endpoint.door()));
+            return;
         }
         Admitted sender = admit(caller.get());
         Bytes encoded = command.apply(sender.shown);
@@ -173,15 +178,18 @@ final class DoorConnection implements DoorClient {
                 access.limits().countRequest(() -> sender.shown.name().isEmpty() ? host() : sender.shown.name());
             }
         } catch (ApiException e) {
-            return refuse(Refusal.OVER_LIMIT, String.valueOf(e.getMessage()));
+            reply.complete(refuse(Refusal.OVER_LIMIT, String.valueOf(e.getMessage())));
+            return;
         }
-        return encoded.length() > maxCommandBytes
-                ? refuse(Refusal.OVER_LIMIT, "command too large: at most " + maxCommandBytes + " bytes")
-                : commands.submit(encoded, sender.admission, isInLogOrder);
+        if (encoded.length() > maxCommandBytes) {
+            reply.complete(refuse(Refusal.OVER_LIMIT, "command too large: at most " + maxCommandBytes + " bytes"));
+        } else {
+            commands.submit(encoded, sender.admission, isInLogOrder, reply);
+        }
     }
 
-    private CompletionStage<Bytes> refuse(Refusal refusal, String message) {
-        return CompletableFuture.completedFuture(endpoint.door().refuse(refusal, message));
+    private Bytes refuse(Refusal refusal, String message) {
+        return endpoint.door().refuse(refusal, message);
     }
 
     private String host() {

@@ -13,9 +13,10 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.server.error.ApiException;
-import io.holdfast.server.net.ConnectionBuffers;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
@@ -24,6 +25,7 @@ import io.holdfast.v1.ErrorReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,12 +33,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Executes the commands of one door on the leader, in their order.
@@ -196,30 +195,27 @@ public final class DoorEndpoint implements BindableService, CommandPath {
 
     private CompletionStage<ListValue> submit(List<Command.OnKeyspace> commands) {
         // A connection has one call under way, so the call stands for the client.
-        AtomicReferenceArray<@Nullable Outcome> outcomes = new AtomicReferenceArray<>(commands.size());
-        AtomicBoolean isDropped = new AtomicBoolean();
-        ConnectionBuffers.Account account = collected.open(() -> {
-            isDropped.set(true);
-            IntStream.range(0, outcomes.length()).forEach(i -> outcomes.set(i, null));
-        });
-        List<CompletableFuture<Void>> answers = IntStream.range(0, commands.size())
-                .mapToObj(i -> store.submit(commands.get(i), account)
-                        .thenAccept(answer -> {
-                            account.add(
-                                    answer.value() instanceof Outcome.KeyspaceReply it
-                                            ? it.reply().length()
-                                            : 0);
-                            outcomes.set(i, isDropped.get() ? null : answer.value());
-                        })
+        ConnectionBuffers.Account account = collected.open(() -> {});
+        List<CompletableFuture<Counted<Outcome>>> answers = commands.stream()
+                .map(command -> store.submit(command, account)
+                        .thenApply(answer -> account.hold(
+                                answer.value(),
+                                answer.value() instanceof Outcome.KeyspaceReply it
+                                        ? it.reply().length()
+                                        : 0))
                         .toCompletableFuture())
                 .toList();
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .handle((done, failure) -> {
-                    account.close();
                     if (failure == null) {
-                        return list(IntStream.range(0, outcomes.length())
-                                .mapToObj(i -> reply(commands.get(i), outcomes.get(i))));
+                        try (account) {
+                            return list(IntStream.range(0, answers.size())
+                                    .mapToObj(i -> reply(
+                                            commands.get(i),
+                                            answers.get(i).join().take())));
+                        }
                     }
+                    account.close();
                     // The router repeats a request that had no effect. That must be true for each command.
                     for (CompletableFuture<?> answer : answers) {
                         if (!hadNoEffect(answer)) {
@@ -238,13 +234,13 @@ public final class DoorEndpoint implements BindableService, CommandPath {
                 && failure.why().isDefinite();
     }
 
-    private Value reply(Command.OnKeyspace command, @Nullable Outcome outcome) {
-        if (outcome == null) {
+    private Value reply(Command.OnKeyspace command, Optional<Outcome> outcome) {
+        if (outcome.isEmpty()) {
             throw new NoAnswerException(
                     NoAnswerException.Why.OUTCOME_UNKNOWN,
                     "the replies to forwarded commands have more than " + MAX_COLLECTED_BYTES + " bytes");
         }
-        return ForwardedCommands.encode(door, command, outcome);
+        return ForwardedCommands.encode(door, command, outcome.get());
     }
 
     private static ListValue list(Stream<Value> values) {

@@ -4,6 +4,7 @@ import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.door.OpenDoor;
 import io.holdfast.server.health.Trouble;
@@ -78,8 +79,12 @@ public final class DoorNotifier {
         });
     }
 
-    /** A message, or the reply that a client waits for. */
-    private record Delivery(Bytes content, @Nullable CompletableFuture<Bytes> client) {}
+    private sealed interface Delivery {}
+
+    private record MessageDelivery(Bytes content) implements Delivery {}
+
+    /** A reply counts for its connection, so the large replies of one client do not push out the messages of all. */
+    private record ReplyDelivery(Counted<Bytes> content, CompletableFuture<Bytes> client) implements Delivery {}
 
     private void addMessages(int command, Deque<Applied.Message> messages, List<Delivery> deliveries) {
         while (!messages.isEmpty() && messages.element().command() == command) {
@@ -93,16 +98,16 @@ public final class DoorNotifier {
     /** A reply that is still on its way can start a subscription, which needs all later messages. */
     private void addMessage(Bytes message, List<Delivery> deliveries) {
         if (undeliveredReplies.get() > 0 || opened.hasSubscribers()) {
-            deliveries.add(new Delivery(message, null));
+            deliveries.add(new MessageDelivery(message));
         }
     }
 
     private void addReply(LocalReplies.@Nullable Expected waiting, Bytes reply, List<Delivery> deliveries) {
         if (waiting != null && waiting.isInLogOrder()) {
             undeliveredReplies.incrementAndGet();
-            deliveries.add(new Delivery(reply, waiting.reply()));
+            deliveries.add(new ReplyDelivery(waiting.buffers().hold(reply, reply.length()), waiting.answer()));
         } else if (waiting != null) {
-            replies.keep(waiting, reply);
+            waiting.keep(reply);
         }
     }
 
@@ -119,7 +124,7 @@ public final class DoorNotifier {
 
     private void deliverLater(List<Delivery> deliveries) {
         long bytes = deliveries.stream()
-                .mapToLong(it -> MESSAGE_BYTES + it.content.length())
+                .mapToLong(it -> MESSAGE_BYTES + (it instanceof MessageDelivery message ? message.content.length() : 0))
                 .sum();
         if (unsentBytes.get() + bytes > MAX_UNSENT_BYTES) {
             if (!isOverrun.getAndSet(true)) {
@@ -141,15 +146,21 @@ public final class DoorNotifier {
 
     /** After a lost message, a reply would not be in log order. Its client must treat the outcome as unknown. */
     private void deliver(Delivery delivery, boolean isLost) {
-        CompletableFuture<Bytes> client = delivery.client;
-        if (client != null) {
-            boolean unused = isLost
-                    ? client.completeExceptionally(new IllegalStateException("the door was too slow for the reply"))
-                    : client.complete(delivery.content);
+        if (delivery instanceof ReplyDelivery reply) {
+            Optional<Bytes> content = reply.content.take();
+            boolean unused = (isLost || content.isEmpty())
+                    ? reply.client.completeExceptionally(
+                            new IllegalStateException("the door or its client was too slow for the reply"))
+                    : reply.client.complete(content.get());
             undeliveredReplies.decrementAndGet();
-        } else if (!isLost) {
-            opened.onMessage(delivery.content);
+        } else if (delivery instanceof MessageDelivery message && !isLost) {
+            opened.onMessage(message.content);
         }
+    }
+
+    /** Runs a task of the door on the thread that delivers messages. */
+    void execute(Runnable task) {
+        onPublisher(() -> tell(task));
     }
 
     private void onPublisher(Runnable task) {

@@ -2,6 +2,7 @@ package io.holdfast.server.doors;
 
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCluster;
 import io.holdfast.door.DoorContext;
@@ -15,7 +16,6 @@ import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.EarlyRequests.Progress;
 import io.holdfast.server.net.ClientLimits;
-import io.holdfast.server.net.ConnectionBuffers;
 import io.holdfast.server.net.LimitedServerChannel;
 import io.holdfast.server.net.PortCounts;
 import io.holdfast.server.routing.LeaderRouter;
@@ -36,6 +36,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -65,7 +66,7 @@ public final class DoorPort implements AutoCloseable {
             throws IOException {
         FrontDoor door = endpoint.door();
         threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory(door.name(), true));
-        Services services = new Services(endpoint, config, members.of(door), threads);
+        Services services = new Services(endpoint, config, members.of(door), threads, this::onMessageThread);
         try {
             opened = door.open(services);
         } catch (IOException e) {
@@ -90,13 +91,17 @@ public final class DoorPort implements AutoCloseable {
                     @Override
                     protected void initChannel(Channel client) {
                         tls.ifPresent(it -> client.pipeline().addLast(it.newHandler(client.alloc())));
-                        CountedLimits limits = new CountedLimits(buffers.open(client, counts), buffers, counts);
+                        CountedLimits limits = new CountedLimits(counts.account(client, buffers), counts);
                         DoorConnection connection = new DoorConnection(
                                 endpoint, access, client.remoteAddress(), limits, services.maxCommandBytes(), client);
                         client.pipeline().addLast(new EarlyRequests(progress, limits, leaderWait));
                         opened.serve(client, connection);
                     }
                 });
+    }
+
+    private void onMessageThread(Runnable task) {
+        notifier.execute(task);
     }
 
     private static Progress progress(DoorEndpoint endpoint, AccessControl access, DoorCluster cluster) {
@@ -129,13 +134,26 @@ public final class DoorPort implements AutoCloseable {
     }
 
     private record Services(
-            DoorEndpoint endpoint, ServerConfig config, DoorCluster cluster, ScheduledExecutorService timer)
+            DoorEndpoint endpoint,
+            ServerConfig config,
+            DoorCluster cluster,
+            ScheduledExecutorService timer,
+            Executor messageThread)
             implements DoorContext {
         @Override
         public CompletionStage<Bytes> submit(Bytes command) {
-            return endpoint.isTooNew()
-                    ? CompletableFuture.completedFuture(DoorEndpoint.beingUpgraded(endpoint.door()))
-                    : new OrderedCommands(endpoint, new Object()).submit(command, LeaderRouter.OWN_REQUEST, true);
+            if (endpoint.isTooNew()) {
+                return CompletableFuture.completedFuture(DoorEndpoint.beingUpgraded(endpoint.door()));
+            }
+            CompletableFuture<Bytes> reply = new CompletableFuture<>();
+            new OrderedCommands(endpoint, new Object(), ConnectionBuffers.unlimited())
+                    .submit(command, LeaderRouter.OWN_REQUEST, true, reply);
+            return reply;
+        }
+
+        @Override
+        public void onMessageThread(Runnable task) {
+            messageThread.execute(task);
         }
 
         @Override
@@ -154,18 +172,7 @@ public final class DoorPort implements AutoCloseable {
         }
     }
 
-    private record CountedLimits(ConnectionBuffers.Account account, ConnectionBuffers buffers, PortCounts counts)
-            implements ConnectionLimits {
-        @Override
-        public void add(long bytes) {
-            account.add(bytes);
-        }
-
-        @Override
-        public boolean isScarce() {
-            return buffers.isScarce();
-        }
-
+    private record CountedLimits(ConnectionBuffers.Account buffers, PortCounts counts) implements ConnectionLimits {
         @Override
         public void tooLarge() {
             counts.tooLarge().increment();

@@ -3,10 +3,11 @@ package io.holdfast.server.doors;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.RequestId;
+import io.holdfast.door.ConnectionBuffers.Account;
+import io.holdfast.door.ConnectionBuffers.Counted;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,34 +17,44 @@ import org.jspecify.annotations.Nullable;
  * client therefore has it anyway, and the replicated state needs to remember only the request id.
  */
 final class LocalReplies {
-    /** Further replies are not kept, so the outcome of their commands can become unknown (invariant I8). */
-    private static final long MAX_KEPT_BYTES = 16L << 20;
-
-    /** Ends the wait for a reply that is no longer needed. */
-    private static final Bytes NONE = new Bytes("");
-
     private final Map<RequestId, Expected> expected = new ConcurrentHashMap<>();
-    private final AtomicLong keptBytes = new AtomicLong();
 
     /**
      * A command whose reply a client waits for.
      *
-     * @param isInLogOrder whether the reply must be set on the thread that delivers messages
-     * @param reply gets the reply of this node
+     * @param isInLogOrder whether the answer must be set on the thread that delivers messages
+     * @param buffers the memory of the client's connection
+     * @param answer passes the reply to the door
+     * @param kept gets the reply of this node, if that need not be in log order
      */
-    record Expected(boolean isInLogOrder, CompletableFuture<Bytes> reply) {}
+    record Expected(
+            boolean isInLogOrder,
+            Account buffers,
+            CompletableFuture<Bytes> answer,
+            CompletableFuture<Counted<Bytes>> kept) {
+        /** Keeps the reply if the connection has room for it. Otherwise the outcome can become unknown. */
+        void keep(Bytes reply) {
+            Counted<Bytes> counted = buffers.offer(reply, reply.length());
+            if (!kept.complete(counted)) {
+                counted.free();
+            }
+        }
+
+        /** Answers with the kept reply as soon as there is one. */
+        void answerWithKept() {
+            var unused = kept.thenAccept(reply -> reply.take().ifPresent(answer::complete));
+        }
+    }
 
     /** Waits for the reply to a request, until the client has its answer. */
-    CompletableFuture<Bytes> expect(RequestId id, boolean isInLogOrder, CompletableFuture<Bytes> answer) {
-        CompletableFuture<Bytes> reply = isInLogOrder ? answer : new CompletableFuture<>();
-        expected.put(id, new Expected(isInLogOrder, reply));
+    Expected expect(RequestId id, boolean isInLogOrder, Account buffers, CompletableFuture<Bytes> answer) {
+        Expected waiting = new Expected(isInLogOrder, buffers, answer, new CompletableFuture<>());
+        expected.put(id, waiting);
         var unused = answer.whenComplete((any, failure) -> {
             expected.remove(id);
-            if (!isInLogOrder && !reply.complete(NONE)) {
-                keptBytes.addAndGet(-reply.join().length());
-            }
+            var unusedToo = waiting.kept.thenAccept(Counted::free);
         });
-        return reply;
+        return waiting;
     }
 
     /** {@return who waits for the reply to a command; null if no client of this node does} */
@@ -52,12 +63,5 @@ final class LocalReplies {
         return expected.isEmpty() || command.request().isEmpty()
                 ? null
                 : expected.get(command.request().get().id());
-    }
-
-    /** Keeps a reply that need not be in log order, if there is room. */
-    void keep(Expected waiting, Bytes reply) {
-        if (keptBytes.addAndGet(reply.length()) > MAX_KEPT_BYTES || !waiting.reply.complete(reply)) {
-            keptBytes.addAndGet(-reply.length());
-        }
     }
 }

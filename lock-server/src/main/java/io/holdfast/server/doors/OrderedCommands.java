@@ -6,6 +6,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.v1.ErrorReason;
@@ -50,6 +51,7 @@ final class OrderedCommands {
 
     private final CommandPath path;
     private final Object client;
+    private final ConnectionBuffers.Account buffers;
 
     // Guards the fields below, and those of each Pending.
     private final ReentrantLock lock = new ReentrantLock();
@@ -70,13 +72,12 @@ final class OrderedCommands {
         final Bytes command;
         final Context context;
         final boolean isInLogOrder;
-        final CompletableFuture<Bytes> reply = new CompletableFuture<>();
+        final CompletableFuture<Bytes> reply;
 
         /** Both are set if the command has a request id. */
         RequestIdentity.@Nullable Identified request;
 
-        @Nullable
-        CompletableFuture<Bytes> localReply;
+        LocalReplies.@Nullable Expected localReply;
 
         /** Cancels the wait for the reply of this node. */
         volatile Runnable cancelWait = () -> {};
@@ -84,7 +85,8 @@ final class OrderedCommands {
         boolean mayHaveHadEffect;
         OptionalLong repeatedSinceNanos = OptionalLong.empty();
 
-        Pending(long number, Bytes command, Context context, boolean isInLogOrder) {
+        Pending(long number, Bytes command, Context context, boolean isInLogOrder, CompletableFuture<Bytes> reply) {
+            this.reply = reply;
             this.number = number;
             this.command = command;
             this.context = context;
@@ -98,8 +100,10 @@ final class OrderedCommands {
      * Creates it for a new connection.
      *
      * @param client stands for the connection, which takes turns with others under overload
+     * @param buffers counts the replies that wait for the connection
      */
-    OrderedCommands(CommandPath path, Object client) {
+    OrderedCommands(CommandPath path, Object client, ConnectionBuffers.Account buffers) {
+        this.buffers = buffers;
         this.path = path;
         this.client = client;
     }
@@ -110,12 +114,12 @@ final class OrderedCommands {
      * @param context the context in which it is sent to the leader
      * @param isInLogOrder see {@link io.holdfast.door.DoorClient#replyInLogOrder}
      */
-    CompletionStage<Bytes> submit(Bytes encoded, Context context, boolean isInLogOrder) {
+    void submit(Bytes encoded, Context context, boolean isInLogOrder, CompletableFuture<Bytes> reply) {
         Pending pending;
         CompletionStage<Outcome> answer = null;
         lock.lock();
         try {
-            pending = new Pending(++lastNumber, encoded, context, isInLogOrder);
+            pending = new Pending(++lastNumber, encoded, context, isInLogOrder, reply);
             if (isBroken || isSending || !waiting.isEmpty()) {
                 waiting.add(pending);
             } else {
@@ -130,7 +134,6 @@ final class OrderedCommands {
         } else {
             var unused = answer.whenComplete((outcome, failure) -> endedHere(pending, outcome, failure));
         }
-        return pending.reply;
     }
 
     /** Called with the lock held. The issue time stays the same once the command may have had an effect. */
@@ -139,7 +142,7 @@ final class OrderedCommands {
         if (now.isPresent()) {
             RequestId id = new RequestId(firstId.high(), firstId.low() + pending.number);
             if (pending.request == null) {
-                pending.localReply = path.localReplies().expect(id, pending.isInLogOrder, pending.reply);
+                pending.localReply = path.localReplies().expect(id, pending.isInLogOrder, buffers, pending.reply);
             }
             pending.request = new RequestIdentity.Identified(id, now.getAsLong());
         }
@@ -215,10 +218,7 @@ final class OrderedCommands {
 
     /** Waits until this node has applied a command that the leader has executed. A snapshot can skip it. */
     private void awaitLocalReply(Pending pending) {
-        CompletableFuture<Bytes> local = Objects.requireNonNull(pending.localReply);
-        if (!pending.isInLogOrder) {
-            var unused = local.thenAccept(pending.reply::complete);
-        }
+        Objects.requireNonNull(pending.localReply).answerWithKept();
         if (pending.reply.isDone()) {
             return;
         }

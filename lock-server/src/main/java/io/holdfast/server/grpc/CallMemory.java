@@ -13,10 +13,14 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.ConnectionBuffers.Counted;
+import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.MethodPermissions;
 import io.holdfast.server.doors.DoorEndpoint;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import java.util.Map;
@@ -27,12 +31,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory of all calls under way on this node: their requests, also incomplete ones, and the responses that
- * clients have not read yet (invariant I8). Thread safe.
+ * Limits the memory of all calls under way on this node (invariant I8). Thread safe.
  *
- * <p>Calls that keep or return a lock have an account of their own, so that holders keep their leases under overload.
- * Open streams have a third one. Forwarded commands of doors can be renewals too, so they have a reserve for the time
- * in which the ordinary account is full. Watches and backups limit their number and their responses themselves.
+ * <p>Requests count here, also incomplete ones. Calls that keep or return a lock have an account of their own, so that
+ * holders keep their leases under overload. Open streams have a third one. If the ordinary account is full, a reserve
+ * serves connections that have few calls, and calls that another node has already admitted. Forwarded commands of doors
+ * have a second one.
+ *
+ * <p>Responses count for their connection, from before they are encoded until they have left. Watches and backups limit
+ * their responses themselves.
  */
 final class CallMemory implements ServerInterceptor {
     /** The objects of gRPC, the router and the proposer for one call. */
@@ -41,14 +48,15 @@ final class CallMemory implements ServerInterceptor {
     /** A request exists as a message and as a command, and a text can need two bytes for each byte that was sent. */
     private static final int REQUEST_FACTOR = 3;
 
-    /** A response up to this size is always sent, because an error would need as much memory. */
-    private static final int SMALL_RESPONSE_BYTES = 1_024;
+    /** A connection can use the reserve while its calls have less than this fraction of the ordinary account. */
+    private static final int MODEST_DIVISOR = 2_048;
 
     private static final Context.Key<IncompleteRequest> INCOMPLETE = Context.key("holdfast-incomplete-request");
 
     private final Account ordinary;
     private final Account keeping;
     private final Account streams;
+    private final Account reserve;
     private final Account doorReserve;
     private final Map<String, Account> byMethod = new ConcurrentHashMap<>();
 
@@ -66,14 +74,16 @@ final class CallMemory implements ServerInterceptor {
         ordinary = new Account(maxBytes, new AtomicLong());
         keeping = new Account(maxBytes / 2, new AtomicLong());
         streams = new Account(maxBytes, new AtomicLong());
+        reserve = new Account(maxBytes / 8, new AtomicLong());
         doorReserve = new Account(maxBytes / 8, new AtomicLong());
     }
 
-    /** {@return the bytes of all calls under way} */
+    /** {@return the bytes of all requests under way} */
     long usedBytes() {
         return ordinary.used().get()
                 + keeping.used().get()
                 + streams.used().get()
+                + reserve.used().get()
                 + doorReserve.used().get();
     }
 
@@ -109,7 +119,11 @@ final class CallMemory implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        CountedCall<Q, A> counted = new CountedCall<>(call, accountOf(call.getMethodDescriptor()));
+        ClientConnectionMemory connection = Objects.requireNonNullElseGet(
+                call.getAttributes().get(ClientConnectionMemory.KEY),
+                () -> new ClientConnectionMemory(ConnectionBuffers.unlimited()));
+        CountedCall<Q, A> counted =
+                new CountedCall<>(call, accountOf(call.getMethodDescriptor(), headers, connection), connection);
         if (counted.ofCall.isFull()) {
             counted.refuse(ErrorReason.OVERLOADED);
             return new ServerCall.Listener<>() {};
@@ -152,23 +166,21 @@ final class CallMemory implements ServerInterceptor {
         };
     }
 
-    /**
-     * Responses on a stream of calls count as ordinary ones, also those to calls that keep a lock. These calls can
-     * therefore exceed the ordinary account, but only by the size of their own.
-     */
-    private boolean hasNoReserve() {
-        return ordinary.used().get() >= ordinary.maxBytes() + keeping.maxBytes();
-    }
-
-    private Account accountOf(MethodDescriptor<?, ?> method) {
-        if (ordinary.isFull() && method.getFullMethodName().startsWith(DoorEndpoint.SERVICE_PREFIX)) {
-            return doorReserve;
-        }
-        return byMethod.computeIfAbsent(
+    private Account accountOf(MethodDescriptor<?, ?> method, Metadata headers, ClientConnectionMemory connection) {
+        Account usual = byMethod.computeIfAbsent(
                 method.getFullMethodName(),
                 name -> MethodPermissions.isLimited(method) && !MethodPermissions.explainsOutage(method)
                         ? ordinary
                         : keeping);
+        if (!ordinary.isFull() || method.getType() != MethodType.UNARY) {
+            return usual;
+        }
+        if (method.getFullMethodName().startsWith(DoorEndpoint.SERVICE_PREFIX)) {
+            return doorReserve; // these commands can be renewals too
+        }
+        boolean isModest = headers.containsKey(AccessControl.FORWARDED_BY)
+                || connection.requestBytes().get() < ordinary.maxBytes() / MODEST_DIVISOR;
+        return usual.equals(ordinary) && isModest ? reserve : usual;
     }
 
     /** A call and its share of an account. This object guards its fields, and the messages and the end of the call. */
@@ -176,18 +188,22 @@ final class CallMemory implements ServerInterceptor {
         private final MethodType type;
         private final boolean carriesCalls;
         private final Account account;
+        private final ClientConnectionMemory connection;
         final Account ofCall;
         volatile boolean isRefused;
 
         private long callBytes = CALL_BYTES;
         private long ofRequest;
         private long ofIncompleteRequest;
-        private long ofResponses;
+        private @Nullable Counted<?> response;
+        private long ofStreamedResponses;
         private boolean isCounting;
         private boolean isClosed;
+        private boolean hasEnded;
 
-        CountedCall(ServerCall<Q, A> call, Account account) {
+        CountedCall(ServerCall<Q, A> call, Account account, ClientConnectionMemory connection) {
             super(call);
+            this.connection = connection;
             this.type = call.getMethodDescriptor().getType();
             this.carriesCalls = CallServiceGrpc.SERVICE_NAME.equals(
                     call.getMethodDescriptor().getServiceName());
@@ -206,6 +222,9 @@ final class CallMemory implements ServerInterceptor {
         private void add(Account to, long bytes) {
             if (isCounting) {
                 to.used().addAndGet(bytes);
+                if (to.equals(ordinary) || to.equals(reserve)) {
+                    connection.requestBytes().addAndGet(bytes);
+                }
             }
         }
 
@@ -236,35 +255,38 @@ final class CallMemory implements ServerInterceptor {
         }
 
         @Override
-        public synchronized void sendMessage(A response) {
+        public synchronized void sendMessage(A message) {
             if (isClosed) {
                 return;
             }
             setRequestBytes(0);
-            int bytes = type == MethodType.SERVER_STREAMING ? 0 : ((MessageLite) response).getSerializedSize();
-            if (type == MethodType.UNARY && bytes > SMALL_RESPONSE_BYTES && (account.isFull() || hasNoReserve())) {
-                refuse(ErrorReason.OUTCOME_UNKNOWN);
-                return;
+            int bytes = type == MethodType.SERVER_STREAMING ? 0 : ((MessageLite) message).getSerializedSize();
+            if (type == MethodType.UNARY && !hasEnded) {
+                // gRPC keeps the encoded bytes, so only their number is counted.
+                response = connection.answers().offer(bytes, bytes);
+                if (response.get().isEmpty()) {
+                    refuse(ErrorReason.OUTCOME_UNKNOWN);
+                    return;
+                }
             }
-            super.sendMessage(response);
-            if (type == MethodType.UNARY || !isReady()) {
-                ofResponses += bytes;
-                add(ofResponses(), bytes);
+            super.sendMessage(message);
+            if (type != MethodType.UNARY && !hasEnded && !isReady()) {
+                ofStreamedResponses += bytes;
+                connection.answers().add(bytes);
             }
-        }
-
-        /** A stream of calls carries responses of all kinds, and must not use up the account for renewals with them. */
-        private Account ofResponses() {
-            return carriesCalls ? ordinary : account;
         }
 
         synchronized void drained() {
-            add(ofResponses(), -ofResponses);
-            ofResponses = 0;
+            connection.answers().add(-ofStreamedResponses);
+            ofStreamedResponses = 0;
         }
 
         synchronized void ended() {
+            hasEnded = true;
             drained();
+            if (response != null) {
+                response.free();
+            }
             add(ofCall, -callBytes);
             add(account, -ofRequest - ofIncompleteRequest);
             isCounting = false;

@@ -1,16 +1,15 @@
 package io.holdfast.server.grpc;
 
-import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.ServerTransportFilter;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.DoorSecurity;
@@ -30,6 +29,7 @@ import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.NodeSupport;
+import io.holdfast.server.routing.PeerConnections;
 import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.v1.CallServiceGrpc;
@@ -54,7 +54,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.logging.Level;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -92,8 +91,10 @@ public final class GrpcDoor {
     private static final int MAX_FORWARDED_BYTES = 4 << 20;
 
     private static final int MAX_HEADER_BYTES = 16 << 10;
-    private static final int MAX_CANCELS = 5_000;
-    private static final int CANCEL_WINDOW_SECONDS = 10;
+
+    /** Room for the largest responses, also if the limit for calls is small. */
+    private static final long MIN_ANSWER_BYTES = 16L << 20;
+
     static final int READ_THREADS = 2;
     private static final int MAX_WAITING_READS = 1_024;
 
@@ -113,6 +114,7 @@ public final class GrpcDoor {
     private final List<ServerServiceDefinition> localServices;
     private final CallStreams callStreams;
     private final CallMemory callMemory;
+    private final ConnectionBuffers answers;
     private final Server server;
 
     /**
@@ -145,7 +147,13 @@ public final class GrpcDoor {
             DoorSecurity security,
             List<FrontDoor> doors) {
         TRANSPORT_LOG.setLevel(Level.OFF);
-        peers = new PeerForwarder(identity.nodeId(), cluster, config.forwardTimeout(), ioThreads, security);
+        peers = new PeerForwarder(
+                identity.nodeId(),
+                cluster,
+                config.forwardTimeout(),
+                config.maxCallsPerConnection(),
+                ioThreads,
+                security);
         LeaderRouter router = new LeaderRouter(
                 identity.nodeId(), cluster, store, peers, config.leaderWait(), timer, readThreads, afterWriteThread);
         AccessControl access = security.access();
@@ -153,6 +161,8 @@ public final class GrpcDoor {
         Runnable onTooLarge = counts.tooLarge()::increment;
         services = new ApiServices(config, identity, store, cluster, router, peers, operations, watchers, onTooLarge);
         callMemory = new CallMemory(config.maxCallBytes());
+        answers = new ConnectionBuffers(Math.max(MIN_ANSWER_BYTES, config.maxCallBytes()));
+        GrpcConnections connections = new GrpcConnections(answers, counts);
         UnaryOperator<ServerServiceDefinition> guard =
                 service -> ServerInterceptors.intercept(access.secure(service), callMemory);
         doorEndpoints = doors.stream()
@@ -171,8 +181,8 @@ public final class GrpcDoor {
         callStreams = new CallStreams(localServices, config.maxCallsPerConnection(), answerThread);
 
         NettyServerBuilder builder = NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
-                .channelFactory(() -> new DeferringServerChannel(
-                        config.maxConnections(), ClientLimits.Port.CLIENT, access.limits(), HANDSHAKE_TIMEOUT))
+                .channelFactory(() -> connections.acceptFrom(new DeferringServerChannel(
+                        config.maxConnections(), ClientLimits.Port.CLIENT, access.limits(), HANDSHAKE_TIMEOUT)))
                 .bossEventLoopGroup(acceptThread)
                 .workerEventLoopGroup(ioThreads)
                 .directExecutor()
@@ -182,13 +192,13 @@ public final class GrpcDoor {
                 .maxConcurrentCallsPerConnection(config.maxCallsPerConnection())
                 // Close connections whose client is gone or never finishes the handshake.
                 .handshakeTimeout(HANDSHAKE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .addTransportFilter(new MissingHandshakes(counts))
+                .addTransportFilter(connections)
                 .keepAliveTime(30, TimeUnit.SECONDS)
                 .keepAliveTimeout(10, TimeUnit.SECONDS)
                 .permitKeepAliveTime(1, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 // A client that opens and cancels calls in a loop costs the server more than itself (CVE-2023-44487).
-                .maxRstFramesPerWindow(MAX_CANCELS, CANCEL_WINDOW_SECONDS)
+                .maxRstFramesPerWindow(PeerConnections.MAX_CANCELS, PeerConnections.CANCEL_WINDOW_SECONDS)
                 .addService(health.getHealthService())
                 .addService(guard.apply(ProtoReflectionServiceV1.newInstance().bindService()));
         secured.forEach(service -> builder.addService(StrictRequests.forServer(service)));
@@ -201,24 +211,6 @@ public final class GrpcDoor {
         builder.intercept(metrics);
         server = builder.build();
         setServing(false);
-    }
-
-    /**
-     * Counts the connections that end before their handshake. gRPC does not tell whether its time limit was the reason.
-     */
-    private static final class MissingHandshakes extends ServerTransportFilter {
-        private final PortCounts counts;
-
-        MissingHandshakes(PortCounts counts) {
-            this.counts = counts;
-        }
-
-        @Override
-        public void transportTerminated(@Nullable Attributes ofHandshake) {
-            if (ofHandshake == null) {
-                counts.tooSlow().increment();
-            }
-        }
     }
 
     /**
@@ -247,7 +239,7 @@ public final class GrpcDoor {
 
     /** {@return the memory of the requests and responses under way} */
     public long callBytes() {
-        return callMemory.usedBytes();
+        return callMemory.usedBytes() + answers.bytes();
     }
 
     /** {@return the port on which it listens} */

@@ -53,7 +53,12 @@ public final class InMemoryDoor {
         Cluster cluster = new SingleNode(new Cluster.Member(NODE, endpoint, endpoint), clusterId, restoredIndex);
         // Neither the forwarder nor the timer starts a thread, because this node always leads.
         PeerForwarder peers = new PeerForwarder(
-                NODE, cluster, GRPC.forwardTimeout(), new DefaultEventLoopGroup(1), DoorSecurity.NONE);
+                NODE,
+                cluster,
+                GRPC.forwardTimeout(),
+                GRPC.maxCallsPerConnection(),
+                new DefaultEventLoopGroup(1),
+                DoorSecurity.NONE);
         LeaderRouter router = new LeaderRouter(
                 NODE,
                 cluster,

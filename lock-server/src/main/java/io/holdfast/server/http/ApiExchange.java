@@ -5,6 +5,8 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.server.api.LocalCall;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.FullHttpResponse;
@@ -98,6 +100,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
         private final Optional<String> idempotencyKey;
         private final boolean isStrict;
         private final Executor workers;
+        private final ConnectionBuffers.Account answers;
         private Optional<Message> response = Optional.empty();
 
         Single(
@@ -111,6 +114,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
             this.idempotencyKey = idempotencyKey;
             this.isStrict = isStrict;
             this.workers = workers;
+            this.answers = client.attr(HttpConnection.MEMORY).get().answers();
         }
 
         @Override
@@ -128,10 +132,15 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
             if (message.getSerializedSize() <= MessageJson.MAX_QUICK_BYTES) {
                 respond(response(message));
             } else {
-                workers.execute(() -> {
-                    FullHttpResponse converted = response(message);
-                    connection.run(() -> respond(converted));
-                });
+                // It counts while it waits for a worker. If it is dropped, the connection is closed.
+                Counted<Message> waiting = answers.hold(message, message.getSerializedSize());
+                response = Optional.empty();
+                workers.execute(() -> waiting.get()
+                        .map(this::response)
+                        .ifPresent(converted -> connection.run(() -> {
+                            waiting.free();
+                            respond(converted);
+                        })));
             }
         }
 

@@ -14,6 +14,7 @@ import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.http.StaticFiles.StaticFile;
 import io.holdfast.server.metrics.StatusPages;
+import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.PortCounts;
 import io.holdfast.server.tls.NodeCertificates;
@@ -51,6 +52,7 @@ import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -76,6 +78,8 @@ import org.slf4j.LoggerFactory;
 /** Answers the requests of one connection, one after the other. Used only by the thread of the connection. */
 @SuppressWarnings("FutureReturnValueIgnored") // the connection closes after a failed write, and channelInactive reacts
 final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> {
+    static final AttributeKey<ClientConnectionMemory> MEMORY = AttributeKey.valueOf("holdfast-memory");
+
     private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
 
     private static final int CLOSE_SECONDS = 2;
@@ -461,8 +465,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     /** {@return the address and the TLS session of a client} */
     static Attributes attributes(Channel client) {
-        Attributes.Builder attributes =
-                Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, client.remoteAddress());
+        Attributes.Builder attributes = Attributes.newBuilder()
+                .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, client.remoteAddress())
+                .set(ClientConnectionMemory.KEY, client.attr(MEMORY).get());
         SSLSession tls = tls(client);
         return (tls == null ? attributes : attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls)).build();
     }

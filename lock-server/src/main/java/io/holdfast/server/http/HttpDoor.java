@@ -1,11 +1,12 @@
 package io.holdfast.server.http;
 
 import io.grpc.ServerServiceDefinition;
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.metrics.StatusPages;
+import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.net.ClientLimits;
-import io.holdfast.server.net.ConnectionBuffers;
 import io.holdfast.server.net.LimitedServerChannel;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
@@ -46,6 +47,9 @@ import org.jspecify.annotations.Nullable;
 public final class HttpDoor implements AutoCloseable {
     static final int MAX_LINE_BYTES = 8 << 10;
     static final int MAX_HEADER_BYTES = 16 << 10;
+
+    /** The limit for the answers that clients have not read yet. */
+    private static final long MAX_BUFFER_BYTES = 32L << 20;
 
     private static final int THREADS = 2;
 
@@ -106,10 +110,10 @@ public final class HttpDoor implements AutoCloseable {
                 largeBodyParser,
                 Math.min(
                         MAX_LARGE_REQUESTS * (long) options.maxRequestBytes(),
-                        Math.max(ConnectionBuffers.MAX_BYTES, 2L * options.maxRequestBytes())),
+                        Math.max(MAX_BUFFER_BYTES, 2L * options.maxRequestBytes())),
                 new AtomicLong(),
                 new AtomicReference<>());
-        ConnectionBuffers unsent = new ConnectionBuffers(ConnectionBuffers.MAX_BYTES);
+        ConnectionBuffers unsent = new ConnectionBuffers(MAX_BUFFER_BYTES);
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(threads)
                 .channelFactory(() -> new LimitedServerChannel(
@@ -139,6 +143,8 @@ public final class HttpDoor implements AutoCloseable {
 
     private static void addHandlers(Channel client, HttpSite site, Options options, ConnectionBuffers unsent) {
         HttpConnection connection = new HttpConnection(site, options.requestTimeout());
+        ConnectionBuffers.Account answers = connection.counts().account(client, unsent);
+        client.attr(HttpConnection.MEMORY).set(new ClientConnectionMemory(answers));
         ChannelPipeline handlers = client.pipeline();
         site.security()
                 .certificates()
@@ -146,7 +152,7 @@ public final class HttpDoor implements AutoCloseable {
                 .ifPresent(handlers::addLast);
         handlers.addLast(new IdleStateHandler(0, 0, IDLE_SECONDS))
                 .addLast(new WriteTimeoutHandler(READ_SECONDS))
-                .addLast(new ByteCounter(connection, unsent.open(client, connection.counts())))
+                .addLast(new ByteCounter(connection, answers))
                 .addLast(new StrictRequestDecoder(new HttpDecoderConfig()
                         .setMaxInitialLineLength(MAX_LINE_BYTES)
                         .setMaxHeaderSize(MAX_HEADER_BYTES)))

@@ -1,5 +1,7 @@
 package io.holdfast.server.net;
 
+import io.holdfast.door.ConnectionBuffers;
+import io.netty.channel.Channel;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -13,5 +15,15 @@ public record PortCounts(LongAdder tooMany, LongAdder tooLarge, LongAdder tooSlo
     /** Starts at 0. */
     PortCounts() {
         this(new LongAdder(), new LongAdder(), new LongAdder());
+    }
+
+    /** {@return the memory of a connection until it ends} If the limit closes it, it counts as too slow. */
+    public ConnectionBuffers.Account account(Channel client, ConnectionBuffers buffers) {
+        ConnectionBuffers.Account account = buffers.open(() -> {
+            tooSlow.increment();
+            var unused = client.close();
+        });
+        var unused = client.closeFuture().addListener(closed -> account.close());
+        return account;
     }
 }

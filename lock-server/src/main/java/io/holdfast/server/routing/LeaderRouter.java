@@ -259,6 +259,7 @@ public final class LeaderRouter {
                 leader.get(),
                 call.method,
                 call.request,
+                !wait.isZero(),
                 call.timeLeft(peers.timeout().plus(wait)),
                 onBehalf);
     }

@@ -6,7 +6,6 @@ import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ClientStreamTracer;
-import io.grpc.ConnectivityState;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ManagedChannel;
@@ -15,8 +14,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
@@ -28,10 +27,9 @@ import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.socket.nio.NioSocketChannel;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -41,10 +39,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Forwards requests to other nodes and returns their responses. Keeps one connection to each node. Thread safe. */
+/** Forwards requests to other nodes and returns their responses. Thread safe. */
 public final class PeerForwarder implements AutoCloseable {
     private static final Context.Key<Boolean> IS_FORWARDED = Context.keyWithDefault("holdfast-forwarded", false);
 
@@ -63,6 +60,7 @@ public final class PeerForwarder implements AutoCloseable {
     private static final long CLOSE_NANOS = 300_000_000;
 
     private final Duration timeout;
+    private final int maxCallsPerConnection;
     private final EventLoopGroup ioThreads;
     private final DoorSecurity security;
     private final String nodeId;
@@ -77,9 +75,16 @@ public final class PeerForwarder implements AutoCloseable {
      * @param nodeId this node
      * @param cluster has the id of the cluster, and is told if an address leads to another node
      * @param timeout how long a forwarded request can take, in addition to its wait time
+     * @param maxCallsPerConnection how many calls a node accepts on one connection
      */
     public PeerForwarder(
-            String nodeId, Cluster cluster, Duration timeout, EventLoopGroup ioThreads, DoorSecurity security) {
+            String nodeId,
+            Cluster cluster,
+            Duration timeout,
+            int maxCallsPerConnection,
+            EventLoopGroup ioThreads,
+            DoorSecurity security) {
+        this.maxCallsPerConnection = maxCallsPerConnection;
         this.timeout = timeout;
         this.ioThreads = ioThreads;
         this.security = security;
@@ -152,18 +157,27 @@ public final class PeerForwarder implements AutoCloseable {
     /**
      * Forwards a request.
      *
+     * @param canWait whether the request can wait for a lock
      * @param options name the client of the request, see {@link io.holdfast.server.access.AccessControl#confirm}
      * @return the response; or a failure: the error of the other node, {@link ErrorReason#NO_LEADER} if the request was
      *     certainly not sent, or {@link ErrorReason#OUTCOME_UNKNOWN}
      */
     <Q, A> CompletionStage<A> forward(
-            Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {
+            Cluster.Member member,
+            MethodDescriptor<Q, A> method,
+            Q request,
+            boolean canWait,
+            Duration timeLeft,
+            CallOptions options) {
         Peer peer = peer(member);
+        PeerConnections.Connection connection = peer.connections.enter(canWait);
         Forwarded<A> forwarded = new Forwarded<>(member);
-        ClientCall<Q, A> call = newCall(member, method, timeLeft, options.withStreamTracerFactory(forwarded));
+        ClientCall<Q, A> call =
+                newCall(member, connection.channel(), method, timeLeft, options.withStreamTracerFactory(forwarded));
         peer.start(call, () -> ClientCalls.asyncUnaryCall(call, request, forwarded));
         return forwarded.response.whenComplete((response, failure) -> {
             peer.calls.remove(call);
+            connection.leave(forwarded.wasCancelled);
             if (failure instanceof StatusRuntimeException refusal
                     && refusal.getTrailers() != null
                     && refusal.getTrailers().containsKey(WRONG_NODE)) {
@@ -177,13 +191,24 @@ public final class PeerForwarder implements AutoCloseable {
             Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {
         Forwarded<A> asked = new Forwarded<>(member);
         ClientCalls.asyncUnaryCall(
-                newCall(member, method, timeLeft, options.withStreamTracerFactory(asked)), request, asked);
+                newCall(
+                        member,
+                        peer(member).connections.first(),
+                        method,
+                        timeLeft,
+                        options.withStreamTracerFactory(asked)),
+                request,
+                asked);
         return asked.response;
     }
 
     private <Q, A> ClientCall<Q, A> newCall(
-            Cluster.Member member, MethodDescriptor<Q, A> method, Duration timeLeft, CallOptions options) {
-        return ClientInterceptors.intercept(peer(member).channel(), marker(member))
+            Cluster.Member member,
+            Channel channel,
+            MethodDescriptor<Q, A> method,
+            Duration timeLeft,
+            CallOptions options) {
+        return ClientInterceptors.intercept(channel, marker(member))
                 .newCall(method, options.withDeadlineAfter(timeLeft.toNanos(), TimeUnit.NANOSECONDS));
     }
 
@@ -196,7 +221,8 @@ public final class PeerForwarder implements AutoCloseable {
         Forwarded<GetNodeStatusResponse> status = new Forwarded<>(member);
         ClientCalls.asyncUnaryCall(
                 peer(member)
-                        .channel()
+                        .connections
+                        .first()
                         .newCall(
                                 ClusterServiceGrpc.getGetNodeStatusMethod(),
                                 CallOptions.DEFAULT.withDeadlineAfter(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)),
@@ -226,17 +252,21 @@ public final class PeerForwarder implements AutoCloseable {
     }
 
     private Peer peer(Cluster.Member member) {
-        return peers.computeIfAbsent(member.endpoint(), endpoint -> new Peer(endpoint, ioThreads, security));
+        return peers.computeIfAbsent(
+                member.endpoint(),
+                endpoint -> new Peer(new PeerConnections(endpoint, ioThreads, security, maxCallsPerConnection)));
     }
 
     @Override
     public void close() {
-        peers.values().forEach(peer -> peer.channel.shutdownNow());
+        List<ManagedChannel> channels = peers.values().stream()
+                .flatMap(peer -> peer.connections.shutDown().stream())
+                .toList();
         long deadline = System.nanoTime() + CLOSE_NANOS;
         // gRPC logs errors if its threads end while it still resolves the name of a node.
-        for (Peer peer : peers.values()) {
+        for (ManagedChannel channel : channels) {
             try {
-                boolean unused = peer.channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+                boolean unused = channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return;
@@ -244,49 +274,14 @@ public final class PeerForwarder implements AutoCloseable {
         }
     }
 
-    /** The connection to one node. */
+    /** The requests that are under way to one node. */
     private static final class Peer {
-        private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
-
-        /** gRPC itself waits for a second after a failure, and then longer and longer. */
-        private static final long RECONNECT_NANOS = 100_000_000;
-
-        private static final int MAX_RESPONSE_BYTES = 16 << 20;
-
-        /** Released versions send errors that are larger than gRPC's default limit. */
-        private static final int MAX_ERROR_BYTES = 1 << 20;
-
-        final ManagedChannel channel;
+        final PeerConnections connections;
         final Set<ClientCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
         private final AtomicInteger cancellations = new AtomicInteger();
-        private final AtomicLong reconnectedAt = new AtomicLong(System.nanoTime());
 
-        Peer(String endpoint, EventLoopGroup ioThreads, DoorSecurity security) {
-            NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + endpoint)
-                    .eventLoopGroup(ioThreads)
-                    .channelType(NioSocketChannel.class)
-                    .directExecutor()
-                    .proxyDetector(address -> null)
-                    .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
-                    .maxInboundMessageSize(MAX_RESPONSE_BYTES)
-                    .maxInboundMetadataSize(MAX_ERROR_BYTES)
-                    .keepAliveTime(10, TimeUnit.SECONDS)
-                    .keepAliveTimeout(3, TimeUnit.SECONDS)
-                    // Clients whose own connection to the leader is dead come here, so this one must work.
-                    .keepAliveWithoutCalls(true);
-            security.secure(builder);
-            channel = builder.build();
-        }
-
-        Channel channel() {
-            if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-                long last = reconnectedAt.get();
-                long now = System.nanoTime();
-                if (now - last > RECONNECT_NANOS && reconnectedAt.compareAndSet(last, now)) {
-                    channel.resetConnectBackoff();
-                }
-            }
-            return channel;
+        Peer(PeerConnections connections) {
+            this.connections = connections;
         }
 
         void start(ClientCall<?, ?> call, Runnable start) {
@@ -312,6 +307,8 @@ public final class PeerForwarder implements AutoCloseable {
 
         // Written by the thread of the connection, read by the one that ends the call.
         private volatile boolean wasSent;
+
+        volatile boolean wasCancelled;
 
         Forwarded(Cluster.Member member) {
             this.member = member;
@@ -339,6 +336,8 @@ public final class PeerForwarder implements AutoCloseable {
 
         @Override
         public void onError(Throwable failure) {
+            Status.Code code = Status.fromThrowable(failure).getCode();
+            wasCancelled = code == Status.Code.CANCELLED || code == Status.Code.DEADLINE_EXCEEDED;
             response.completeExceptionally(
                     StatusMapper.reason(failure).isPresent() ? failure : connectionFailure(failure));
         }

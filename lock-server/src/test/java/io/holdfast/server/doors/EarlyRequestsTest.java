@@ -2,6 +2,7 @@ package io.holdfast.server.doors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.server.doors.EarlyRequests.Progress;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -15,13 +16,14 @@ class EarlyRequestsTest {
     private static final Duration LEADER_WAIT = Duration.ofSeconds(2);
 
     private Progress progress = Progress.SEEKS_LEADER;
-    private long countedBytes;
+    private final ConnectionBuffers buffers = new ConnectionBuffers(Long.MAX_VALUE);
+    private final ConnectionBuffers.Account account = buffers.open(() -> {});
     private final EmbeddedChannel channel = new EmbeddedChannel();
 
     @BeforeEach
     void connect() {
         channel.freezeTime();
-        channel.pipeline().addLast(new EarlyRequests(() -> progress, bytes -> countedBytes += bytes, LEADER_WAIT));
+        channel.pipeline().addLast(new EarlyRequests(() -> progress, () -> account, LEADER_WAIT));
     }
 
     @Test
@@ -33,14 +35,14 @@ class EarlyRequestsTest {
         pass(LEADER_WAIT.multipliedBy(10));
         assertThat(channel.inboundMessages()).isEmpty();
         assertThat(channel.config().isAutoRead()).isFalse();
-        assertThat(countedBytes).isEqualTo(1 + EarlyRequests.MAX_BYTES);
+        assertThat(buffers.bytes()).isEqualTo(1 + EarlyRequests.MAX_BYTES);
 
         progress = Progress.CAUGHT_UP;
         ByteBuf third = send(3);
         pass(Duration.ofMillis(EarlyRequests.POLL_MILLIS));
         assertThat(channel.inboundMessages()).containsExactly(first, second, third);
         assertThat(channel.config().isAutoRead()).isTrue();
-        assertThat(countedBytes).isZero();
+        assertThat(buffers.bytes()).isZero();
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.server.RedisDoor;
@@ -76,9 +77,7 @@ class OrderedCommandsTest {
     @Test
     void the_answer_of_the_leader_adds_no_listener_to_a_reply_in_log_order() {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
-        CompletableFuture<Bytes> reply = path.commands
-                .submit(ReplicatedKeyspace.encode(List.of("INCR", "a")), Context.ROOT, true)
-                .toCompletableFuture();
+        CompletableFuture<Bytes> reply = path.submit(Context.ROOT, true);
         int listeners = reply.getNumberOfDependents();
 
         path.next().answer();
@@ -210,10 +209,7 @@ class OrderedCommandsTest {
     @Test
     void commands_with_different_permissions_are_not_sent_together() {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
-        var unused = List.of(
-                path.increment(),
-                path.increment(),
-                path.commands.submit(ReplicatedKeyspace.encode(List.of("INCR", "a")), Context.ROOT.fork(), false));
+        var unused = List.of(path.increment(), path.increment(), path.submit(Context.ROOT.fork(), false));
         path.next().answer();
 
         assertThat(path.next().answer().commands).hasSize(1);
@@ -316,7 +312,7 @@ class OrderedCommandsTest {
     private static final class FakePath implements CommandPath {
         final LockTable table = new LockTable(Limits.DEFAULT, List.of(ReplicatedKeyspace.TYPE));
         final LocalReplies localReplies = new LocalReplies();
-        final OrderedCommands commands = new OrderedCommands(this, this);
+        final OrderedCommands commands = new OrderedCommands(this, this, ConnectionBuffers.unlimited());
         final List<Call> calls = new ArrayList<>();
         final List<Runnable> notAppliedHere = new ArrayList<>();
         final List<Timer> timers = new ArrayList<>();
@@ -333,9 +329,13 @@ class OrderedCommandsTest {
         }
 
         CompletableFuture<RedisReply> increment() {
-            return commands.submit(ReplicatedKeyspace.encode(List.of("INCR", "a")), Context.ROOT, false)
-                    .thenApply(ReplicatedKeyspace::decodeReply)
-                    .toCompletableFuture();
+            return submit(Context.ROOT, false).thenApply(ReplicatedKeyspace::decodeReply);
+        }
+
+        CompletableFuture<Bytes> submit(Context context, boolean isInLogOrder) {
+            CompletableFuture<Bytes> reply = new CompletableFuture<>();
+            commands.submit(ReplicatedKeyspace.encode(List.of("INCR", "a")), context, isInLogOrder, reply);
+            return reply;
         }
 
         Call next() {
@@ -345,7 +345,7 @@ class OrderedCommandsTest {
         void keep(Command.OnKeyspace command, Bytes reply) {
             LocalReplies.Expected waiting = localReplies.of(command);
             if (waiting != null) {
-                localReplies.keep(waiting, reply);
+                waiting.keep(reply);
             }
         }
 

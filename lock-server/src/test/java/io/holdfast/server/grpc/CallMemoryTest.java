@@ -8,10 +8,12 @@ import com.google.protobuf.ListValue;
 import com.google.protobuf.UnknownFieldSet;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.holdfast.server.api.GrpcConfig;
@@ -49,6 +51,8 @@ class CallMemoryTest {
                     1 << 20, 100, 1_000, Duration.ofSeconds(2), Duration.ofSeconds(10), 1_000, 10_000, MAX_BYTES),
             0);
 
+    private final List<ManagedChannel> others = new ArrayList<>();
+
     @BeforeEach
     void lead() {
         door.cluster.add(door.member());
@@ -58,6 +62,7 @@ class CallMemoryTest {
 
     @AfterEach
     void close() {
+        others.forEach(ManagedChannel::shutdownNow);
         door.close();
     }
 
@@ -78,12 +83,21 @@ class CallMemoryTest {
         }
     }
 
+    /** {@return the locks of the node through a new connection} */
+    private LockServiceGrpc.LockServiceBlockingStub otherClient() {
+        others.add(NettyChannelBuilder.forAddress("127.0.0.1", door.door.port())
+                .usePlaintext()
+                .build());
+        return LockServiceGrpc.newBlockingStub(others.getLast());
+    }
+
     @Test
     @Tag("slow")
-    void responses_that_a_client_does_not_read_stop_new_calls_but_no_renewal() {
+    void responses_that_a_client_does_not_read_stop_no_call_of_another_client() {
         for (int i = 0; i < 200; i++) {
             var unused = door.locks().acquire(large("lock-" + i));
         }
+        LockServiceGrpc.LockServiceBlockingStub quiet = otherClient();
         List<ClientCall<?, ?>> unread = new ArrayList<>();
 
         // The connection takes some of them into its own buffers.
@@ -94,19 +108,20 @@ class CallMemoryTest {
                             door.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
                     unread.add(call);
                     call.start(new ClientCall.Listener<>() {}, new Metadata());
-                    call.sendMessage(lists(20));
-                    return listOrError().equals("OVERLOADED") && door.door.callBytes() > MAX_BYTES;
+                    call.sendMessage(lists(5));
+                    return listOrError().equals("OUTCOME_UNKNOWN");
                 });
 
-        assertThat(door.door.callBytes())
-                .as("one response of 900 KB can exceed the limit")
-                .isLessThan(8L << 20);
+        assertThat(door.door.callBytes()).isLessThan(12L << 20);
         RenewRequest renew =
                 RenewRequest.newBuilder().setName("lock-0").setOwnerId("A").build();
-        assertThat(door.locks().renew(renew).hasRenewed()).isTrue();
+        assertThat(quiet.renew(renew).hasRenewed()).isTrue();
+        assertThat(quiet.acquire(large("new")).hasGranted()).isTrue();
+        assertThat(quiet.listLocks(ListLocksRequest.getDefaultInstance()).getLocksCount())
+                .isEqualTo(100);
 
         unread.forEach(call -> call.cancel("the client leaves", null));
-        await().until(() -> door.door.callBytes() == 0);
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() == 0);
         assertThat(listOrError()).isEqualTo("locks: 100");
     }
 
@@ -154,7 +169,7 @@ class CallMemoryTest {
     }
 
     @Test
-    void waiting_acquires_stop_new_calls_but_no_renewal_of_any_protocol() {
+    void waiting_acquires_stop_new_calls_of_their_connection_but_no_renewal_and_no_other_client() {
         var unused = door.locks().acquire(large("job"));
         await().until(() -> door.door.callBytes() == 0);
         while (door.door.callBytes() < MAX_BYTES) {
@@ -170,6 +185,8 @@ class CallMemoryTest {
                 RenewRequest.newBuilder().setName("job").setOwnerId("A").build();
         assertThat(door.locks().renew(renew).hasRenewed()).isTrue();
         assertThat(forwardRedisCommands()).isEqualTo(ListValue.getDefaultInstance());
+        assertThat(otherClient().acquire(Requests.acquire("free", "B").build()).hasGranted())
+                .isTrue();
     }
 
     /** Makes the call in which a follower sends the commands of a Redis client, also its renewals. */

@@ -2,6 +2,9 @@ package io.holdfast.server.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.ConnectionBuffers.Counted;
+import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -21,13 +24,13 @@ class ConnectionBuffersTest {
         large.add(90);
         small.add(10);
         assertThat(closed).isEmpty();
-        assertThat(buffers.isScarce()).isTrue();
+        assertThat(small.isScarce()).isTrue();
 
         small.add(1);
         large.add(500); // arrives after the connection was closed
 
         assertThat(closed).containsExactly("large");
-        assertThat(buffers.isScarce()).isFalse();
+        assertThat(small.isScarce()).isFalse();
     }
 
     @Test
@@ -40,5 +43,56 @@ class ConnectionBuffersTest {
         open("third").add(40);
 
         assertThat(closed).isEmpty();
+    }
+
+    @Test
+    void content_is_dropped_by_the_thread_that_exceeds_the_limit() {
+        ConnectionBuffers.Account slow = open("slow");
+        List<Counted<String>> queue = List.of(slow.hold("a", 30), slow.hold("b", 30), slow.hold("c", 30));
+        assertThat(queue.get(1).take()).contains("b");
+        assertThat(buffers.bytes()).isEqualTo(60);
+
+        Counted<String> other = open("other").hold("d", 50);
+
+        assertThat(closed).containsExactly("slow");
+        assertThat(queue).allSatisfy(it -> assertThat(it.take()).isEmpty());
+        assertThat(slow.hold("later", 1).get()).isEmpty();
+        assertThat(other.take()).contains("d");
+        assertThat(buffers.bytes()).isZero();
+    }
+
+    @Test
+    void an_event_counts_once_until_its_last_receiver_has_sent_it_or_is_closed() {
+        SharedBytes event = new SharedBytes(60);
+        ConnectionBuffers.Account slow = open("slow");
+        Counted<String> unsent = slow.hold("event", 1, event);
+        Counted<String> sent = open("fast").hold("event", 1, event);
+        assertThat(buffers.bytes()).isEqualTo(62);
+        sent.free();
+        sent.free();
+        assertThat(buffers.bytes()).isEqualTo(61);
+
+        open("other").add(50);
+
+        assertThat(closed).containsExactly("slow");
+        assertThat(unsent.get()).isEmpty();
+        assertThat(buffers.bytes()).isEqualTo(50);
+    }
+
+    @Test
+    void large_answers_are_refused_for_the_connection_that_holds_much_and_not_for_others() {
+        ConnectionBuffers port = new ConnectionBuffers(1_000_000);
+        ConnectionBuffers.Account greedy = port.open(() -> closed.add("greedy"));
+        ConnectionBuffers.Account modest = port.open(() -> closed.add("modest"));
+        assertThat(greedy.offer("first", 700_000).get()).isPresent();
+
+        assertThat(greedy.offer("second", 10_000).get()).isEmpty();
+        assertThat(greedy.offer("small", 100).get()).isPresent();
+        assertThat(modest.offer("too large", 800_000).get()).isEmpty();
+        assertThat(modest.offer("fits", 200_000).take()).isPresent();
+        assertThat(closed).isEmpty();
+
+        assertThat(modest.offer("needs room", 400_000).get()).isPresent();
+        assertThat(closed).containsExactly("greedy");
     }
 }

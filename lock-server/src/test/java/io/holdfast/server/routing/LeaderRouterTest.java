@@ -1,12 +1,15 @@
 package io.holdfast.server.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.access.DoorSecurity;
@@ -32,7 +35,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -284,10 +289,71 @@ class LeaderRouterTest {
     }
 
     @Test
+    void more_waiting_requests_than_one_connection_can_have_do_not_stop_other_forwarded_requests() {
+        GrpcConfig small = new GrpcConfig(
+                1 << 20, 100, 8, Duration.ZERO, Duration.ofMinutes(1), 1_000, 10_000, GrpcConfig.USUAL_CALL_BYTES);
+        TestDoor first = door("n3", small);
+        TestDoor second = door("n4", small);
+        introduceAll();
+        allFollow("n3");
+        List<ManagedChannel> clients = Stream.generate(
+                        () -> NettyChannelBuilder.forAddress("127.0.0.1", second.door.port())
+                                .usePlaintext()
+                                .build())
+                .limit(5)
+                .toList();
+        try {
+            for (int i = 0; i < 20; i++) {
+                int count = i + 1;
+                var never = first.store.answerNextLater();
+                var waiting = LockServiceGrpc.newFutureStub(clients.get(i % clients.size()))
+                        .acquire(Requests.acquire("busy", "owner-" + i)
+                                .setWaitMs(60_000)
+                                .build());
+                await().pollInterval(Duration.ofMillis(1))
+                        .atMost(Duration.ofSeconds(30))
+                        .until(() -> first.store.commandCount() == count);
+                assertThat(List.of(never, waiting)).noneMatch(Future::isDone);
+            }
+
+            assertThat(second.locks()
+                            .acquire(Requests.acquire("free", "A").build())
+                            .hasGranted())
+                    .isTrue();
+        } finally {
+            clients.forEach(ManagedChannel::shutdownNow);
+        }
+    }
+
+    @Test
+    void a_cancelled_request_keeps_its_place_on_a_connection_and_waiting_ones_leave_room() {
+        EventLoopGroup threads = new NioEventLoopGroup(1);
+        PeerConnections connections = new PeerConnections(leader.member().endpoint(), threads, DoorSecurity.NONE, 4);
+        try {
+            PeerConnections.Connection first = connections.enter(true);
+            first.leave(false);
+            for (int i = 0; i < 3; i++) {
+                assertThat(connections.enter(true)).isSameAs(first);
+                first.leave(true);
+            }
+
+            assertThat(connections.enter(true)).isNotSameAs(first);
+            assertThat(connections.enter(false)).isSameAs(first);
+            assertThatThrownBy(() -> Stream.generate(() -> connections.enter(true))
+                            .limit(1_000)
+                            .toList())
+                    .hasMessageContaining("already forwards 768 requests");
+        } finally {
+            var unused = connections.shutDown();
+            threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+        }
+    }
+
+    @Test
     void a_request_for_one_member_continues_when_another_one_becomes_leader() throws Exception {
         EventLoopGroup threads = new NioEventLoopGroup(1);
         try (PeerForwarder peers =
-                new PeerForwarder("n2", follower.cluster, Duration.ZERO, threads, DoorSecurity.NONE)) {
+                new PeerForwarder("n2", follower.cluster, Duration.ZERO, 100, threads, DoorSecurity.NONE)) {
             CompletableFuture<Answer<Outcome>> open = leader.store.answerNextLater();
             CompletionStage<AcquireResponse> answer = peers.ask(
                     leader.member(),

@@ -22,7 +22,8 @@ public record KeyRange(String start, @Nullable String end) {
         return end.isEmpty() ? only(text(key)) : new KeyRange(text(key), end.equals("\0") ? null : end);
     }
 
-    static KeyRange only(String key) {
+    /** {@return the range with this key alone} */
+    public static KeyRange only(String key) {
         return new KeyRange(key, key + '\0');
     }
 

@@ -48,9 +48,6 @@ final class EtcdCall {
         /** Reports that the client sends no more requests. */
         default void onRequestsEnded() {}
 
-        /** Reports that the client has read responses. */
-        default void onWritable() {}
-
         /** {@return whether a command is under way whose reply the client should get before the node stops} */
         default boolean awaitsReply() {
             return false;
@@ -182,9 +179,7 @@ final class EtcdCall {
     }
 
     void onWritable() {
-        if (!isClosed) {
-            guarded(handler::onWritable);
-        }
+        connection.watches().resume(this);
     }
 
     /** Frees what the call holds, because it has ended or its client has gone. */
@@ -220,6 +215,11 @@ final class EtcdCall {
 
     boolean isWritable() {
         return transport.isWritable();
+    }
+
+    /** {@return whether watches can continue} A call with one response is not told when its client has read. */
+    boolean canSend() {
+        return !method.streamsResponses() || isWritable();
     }
 
     void whenClosed(Runnable cleanup) {
@@ -338,19 +338,20 @@ final class EtcdCall {
         long bytes = MESSAGE_BYTES + 2L * built.getSerializedSize();
         connection.limits().add(bytes);
         var unused = client.submit(caller -> encode(built, caller), false)
-                .thenApply(connection.replies()::add)
+                .thenApply(reply -> connection.limits().buffers().offer(reply, reply.length()))
                 .whenCompleteAsync(
-                        (encoded, unknown) -> guarded(() -> {
+                        (counted, unknown) -> guarded(() -> {
                             connection.limits().add(-bytes);
                             if (unknown != null) {
                                 connection.discard(client);
                                 onError.accept(EtcdError.TIMED_OUT);
-                            } else if (encoded.isEmpty()) {
-                                onError.accept(EtcdError.TIMED_OUT); // for the client, the outcome is unknown
-                            } else {
-                                connection.replies().remove(encoded.get());
-                                onReply(client, reply(encoded.get()), onReply, onError);
+                                return;
                             }
+                            // If a large reply was refused, the outcome is unknown for the client.
+                            counted.take()
+                                    .ifPresentOrElse(
+                                            encoded -> onReply(client, reply(encoded), onReply, onError),
+                                            () -> onError.accept(EtcdError.TIMED_OUT));
                         }),
                         connection.thread());
     }

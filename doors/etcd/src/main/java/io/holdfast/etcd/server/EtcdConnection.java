@@ -18,7 +18,6 @@ final class EtcdConnection {
     private final DoorContext node;
     private final KeyWatches watches;
     private final ClusterAnswers cluster;
-    private final WaitingReplies replies;
     private final Channel channel;
     private final DoorClient client;
     private final boolean hasTls;
@@ -36,14 +35,12 @@ final class EtcdConnection {
             DoorContext node,
             KeyWatches watches,
             ClusterAnswers cluster,
-            WaitingReplies replies,
             Channel channel,
             DoorClient client,
             boolean hasTls) {
         this.node = node;
         this.watches = watches;
         this.cluster = cluster;
-        this.replies = replies;
         this.channel = channel;
         this.client = client;
         this.hasTls = hasTls;
@@ -59,10 +56,6 @@ final class EtcdConnection {
 
     ClusterAnswers cluster() {
         return cluster;
-    }
-
-    WaitingReplies replies() {
-        return replies;
     }
 
     EventLoop thread() {

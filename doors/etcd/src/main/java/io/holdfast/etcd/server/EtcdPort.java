@@ -5,6 +5,7 @@ import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.OpenDoor;
 import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslHandler;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -15,16 +16,14 @@ import java.util.stream.Stream;
 /** Serves the etcd clients of one node. */
 final class EtcdPort implements OpenDoor {
     private final DoorContext node;
-    private final KeyWatches watches;
     private final ClusterAnswers cluster;
-    private final WaitingReplies replies = new WaitingReplies();
+    private final Map<EventLoop, KeyWatches> watchesByThread = new ConcurrentHashMap<>();
 
     /** Each open connection, and what completes when it is closed. */
     private final Map<EtcdConnection, CompletableFuture<Void>> connections = new ConcurrentHashMap<>();
 
     EtcdPort(DoorContext node) {
         this.node = node;
-        this.watches = new KeyWatches(node);
         this.cluster = new ClusterAnswers(node);
     }
 
@@ -39,7 +38,8 @@ final class EtcdPort implements OpenDoor {
                             .findFirst()
                             .orElse(""));
         }
-        EtcdConnection connection = new EtcdConnection(node, watches, cluster, replies, channel, client, tls != null);
+        KeyWatches watches = watchesByThread.computeIfAbsent(channel.eventLoop(), it -> new KeyWatches(node, it));
+        EtcdConnection connection = new EtcdConnection(node, watches, cluster, channel, client, tls != null);
         CompletableFuture<Void> closed = new CompletableFuture<>();
         connections.put(connection, closed);
         var unused = channel.closeFuture().addListener(done -> {
@@ -57,19 +57,17 @@ final class EtcdPort implements OpenDoor {
 
     @Override
     public boolean hasSubscribers() {
-        return watches.hasWatches();
+        return watchesByThread.values().stream().anyMatch(KeyWatches::hasWatches);
     }
 
     @Override
     public void onMessage(Bytes revision) {
-        watches.onRevision(Long.parseLong(revision.latin1()));
+        watchesByThread.values().forEach(KeyWatches::onRevision);
     }
 
-    /**
-     * Watches read the history, so they lose nothing. This can be the thread that applies entries, which must not read.
-     */
+    /** Watches read the history, so they lose nothing. */
     @Override
     public void onMessagesLost() {
-        node.timer().execute(watches::catchUp);
+        watchesByThread.values().forEach(KeyWatches::onRevision);
     }
 }

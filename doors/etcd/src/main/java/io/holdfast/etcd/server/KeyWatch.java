@@ -6,14 +6,13 @@ import io.holdfast.etcd.v1.HistoryRecord;
 import io.holdfast.etcd.v1.KeyEvent;
 import io.holdfast.etcd.v1.KeyValue;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the events of a range to a call, revision by revision, while its client reads. Used only by the thread of the
- * connection, except {@link #wake}.
+ * connection.
  *
  * <p>The history is short, and a waiter for a lock resumes its watch at the revision at which it began to wait. A watch
  * of one key therefore continues across revisions that are not stored, if the mod revision of the key proves that they
@@ -36,7 +35,6 @@ final class KeyWatch {
 
     private @Nullable Gap gap;
 
-    private boolean waitsForClient;
     private boolean isClosed;
 
     /**
@@ -59,8 +57,7 @@ final class KeyWatch {
         this.onEvents = onEvents;
         this.onCompacted = onCompacted;
         call.count(bytes());
-        watches.add();
-        wake(from);
+        watches.add(this);
     }
 
     private long bytes() {
@@ -77,27 +74,17 @@ final class KeyWatch {
         return next;
     }
 
-    /** Continues soon. The watch has no unsent event before this revision. Any thread can call this. */
-    void wake(long from) {
-        try {
-            call.connection().thread().execute(() -> call.runIfOpen(() -> read(from)));
-        } catch (RejectedExecutionException e) {
-            // The node stops.
-        }
+    EtcdCall call() {
+        return call;
     }
 
-    void onWritable() {
-        if (waitsForClient) {
-            waitsForClient = false;
-            wake(next);
-        }
+    /** Notes that the watch has no unsent event before this revision. */
+    void skipTo(long revision) {
+        next = Math.max(next, revision);
     }
 
-    private void read(long from) {
-        if (isClosed) {
-            return;
-        }
-        next = Math.max(next, from);
+    /** Passes on the events of one page of the history. Unless the watch ends, it is then parked or woken again. */
+    void read() {
         KeyWatches.Page page = watches.read(next, range);
         EtcdKeyspace.History history = page.history();
         if (next <= history.dropped() && !enterGap(history.dropped())) {
@@ -114,9 +101,7 @@ final class KeyWatch {
             if (range.lacksEventsOf(revision) && !enterGap(revision.getRevision())) {
                 return;
             }
-            List<KeyEvent> events = revision.getEventsList().stream()
-                    .filter(it -> range.contains(KeyRange.text(it.getKv().getKey())))
-                    .toList();
+            List<KeyEvent> events = watches.find(revision, range);
             if (!events.isEmpty()
                     && !(leaveGap(events.getFirst().getPrevKv()) && pass(revision.getRevision(), events))) {
                 return;
@@ -130,16 +115,17 @@ final class KeyWatch {
 
     private void continueAfter(long revision, KeyWatches.Page page) {
         next = Math.max(next, revision + 1);
-        if (revision < page.revision() || !watches.park(this, revision)) {
-            wake(next);
+        if (revision < page.revision()) {
+            watches.wake(this);
+        } else {
+            watches.park(this, revision);
         }
     }
 
     /** Passes events on if the client reads. Returns whether the watch can continue now. */
     private boolean pass(long revision, List<KeyEvent> events) {
-        // A call with one response holds nothing back, and is not told when its client has read.
-        if (call.method().streamsResponses() && !call.isWritable()) {
-            waitsForClient = true;
+        if (!call.canSend()) {
+            watches.wake(this);
             return false;
         }
         onEvents.accept(revision, events);

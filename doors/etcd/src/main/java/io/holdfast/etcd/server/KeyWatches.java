@@ -6,48 +6,79 @@ import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.HistoryRecord;
 import io.holdfast.etcd.v1.KeyEvent;
 import io.holdfast.etcd.v1.KeyValue;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
+import java.util.SequencedSet;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Wakes the watches of a node when their keys change. A watch reads its events from the replicated history, so it has
- * only a position, however slow its client is. A watch that has read everything is <em>parked</em> here. Thread safe.
+ * Runs the watches of the connections of one thread. Only that thread uses it, except where stated.
+ *
+ * <p>A watch reads its events from the replicated history, so it has only a position, however slow its client is. A
+ * watch that has read everything is <em>parked</em> in an index until one of its keys changes. The others take turns,
+ * call by call. All work proceeds in slices, between which the thread serves requests (invariant I8).
  */
 final class KeyWatches {
     /** The most revisions of one read, which delays the next log entry. */
     private static final int PAGE = 256;
 
-    private final DoorContext node;
-    private final AtomicInteger open = new AtomicInteger();
+    /** The work of one slice, in events. A slice does not end within a revision or a page. */
+    private static final int SLICE = 1_024;
 
-    // This object's lock guards the fields below.
-    private final Map<String, Set<KeyWatch>> parkedByKey = new HashMap<>();
-    private final Set<KeyWatch> parkedRanges = new LinkedHashSet<>();
+    /** The work for a read of the history, and for sending a response. */
+    private static final int STEP = 16;
+
+    private static final KeyRange ALL_KEYS = KeyRange.prefix("");
+
+    private final DoorContext node;
+    private final ScheduledExecutorService thread;
+    private final AtomicInteger open = new AtomicInteger();
+    private final AtomicBoolean hasNewRevisions = new AtomicBoolean();
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
+
+    private final RangeIndex<KeyWatch> parked = new RangeIndex<>();
+    private final EventSearch search = new EventSearch();
+
+    /** The watches that have something to read. Their call has a turn, unless its client does not read. */
+    private final Map<EtcdCall, SequencedSet<KeyWatch>> awake = new HashMap<>();
+
+    private final SequencedSet<EtcdCall> turns = new LinkedHashSet<>();
 
     /** No parked watch has an unsent event up to this revision. */
     private long checked;
 
-    KeyWatches(DoorContext node) {
+    private int work;
+
+    KeyWatches(DoorContext node, ScheduledExecutorService thread) {
         this.node = node;
+        this.thread = thread;
     }
 
     /** Counts a watch before its first read, so that the node announces all later revisions. */
-    void add() {
+    void add(KeyWatch watch) {
         open.incrementAndGet();
+        wake(watch);
     }
 
-    synchronized void remove(KeyWatch watch) {
+    void remove(KeyWatch watch) {
         open.decrementAndGet();
-        unpark(watch);
+        parked.remove(watch.range(), watch);
+        SequencedSet<KeyWatch> ofCall = awake.get(watch.call());
+        if (ofCall != null && ofCall.remove(watch) && ofCall.isEmpty()) {
+            awake.remove(watch.call());
+            turns.remove(watch.call());
+        }
     }
 
+    /** {@return whether it needs {@link #onRevision}} Any thread can call this. */
     boolean hasWatches() {
         return open.get() > 0;
     }
@@ -61,132 +92,158 @@ final class KeyWatches {
     record Page(EtcdKeyspace.History history, long revision, KeyValue key) {}
 
     Page read(long from, KeyRange range) {
-        return node.readHere(hosted -> {
+        Page page = node.readHere(hosted -> {
             EtcdKeyspace keyspace = (EtcdKeyspace) hosted;
             return new Page(
                     keyspace.history(from, PAGE),
                     keyspace.revision(),
                     keyspace.find(range.start()).orElse(KeyValue.getDefaultInstance()));
         });
+        search.forget(page.history.dropped());
+        work += STEP;
+        return page;
     }
 
-    private EtcdKeyspace.History read(long from) {
-        return node.readHere(keyspace -> ((EtcdKeyspace) keyspace).history(from, PAGE));
+    /** {@return the events of a revision in a range} */
+    List<KeyEvent> find(HistoryRecord revision, KeyRange range) {
+        List<KeyEvent> events = search.find(revision, range);
+        work += Math.min(revision.getEventsCount(), STEP) + (events.isEmpty() ? 0 : STEP + events.size());
+        return events;
     }
 
     /**
-     * Parks a watch that has read all revisions before its next one. Returns false if there are already later ones.
+     * Parks a watch that has read all revisions before its next one, or wakes it if there are already later ones.
      *
      * @param newest the newest revision at the time of its last read
      */
-    synchronized boolean park(KeyWatch watch, long newest) {
+    void park(KeyWatch watch, long newest) {
         if (watch.next() <= checked) {
-            return false;
+            wake(watch);
+            return;
         }
         skipIfNoneIsParked(newest);
-        KeyRange range = watch.range();
-        (range.isOneKey() ? parkedByKey.computeIfAbsent(range.start(), it -> new LinkedHashSet<>()) : parkedRanges)
-                .add(watch);
-        return true;
+        parked.add(watch.range(), watch);
     }
 
-    private Set<KeyWatch> parkedLike(KeyWatch watch) {
-        return watch.range().isOneKey() ? parkedByKey.getOrDefault(watch.range().start(), Set.of()) : parkedRanges;
+    /** The node announces no revisions while it has no watch, so {@link #checked} can be far behind. */
+    private void skipIfNoneIsParked(long revision) {
+        if (parked.isEmpty()) {
+            checked = Math.max(checked, revision);
+        }
     }
 
-    private void unpark(KeyWatch watch) {
-        Set<KeyWatch> parked = parkedLike(watch);
-        if (parked.contains(watch)
-                && parked.remove(watch)
-                && parked.isEmpty()
-                && watch.range().isOneKey()) {
-            parkedByKey.remove(watch.range().start());
+    /** Lets a watch that is not parked read soon. */
+    void wake(KeyWatch watch) {
+        awake.computeIfAbsent(watch.call(), it -> new LinkedHashSet<>()).add(watch);
+        resume(watch.call());
+    }
+
+    /** Gives a call its turns again, because its client has read responses. */
+    void resume(EtcdCall call) {
+        if (awake.containsKey(call) && turns.add(call)) {
+            schedule();
         }
     }
 
     /**
      * Returns a revision up to which these watches have sent all events, and no later one. It is empty if a watch is
      * behind, or if this node has not reached the start of a watch: its client would resume too early and see events
-     * again.
+     * again. It is only recent after {@link #checkRevisions}.
      */
     OptionalLong progress(Collection<KeyWatch> watches) {
-        catchUp();
-        synchronized (this) {
-            return watches.stream().allMatch(it -> parkedLike(it).contains(it) && it.next() - 1 <= checked)
-                    ? OptionalLong.of(checked)
-                    : OptionalLong.empty();
+        return watches.stream().allMatch(it -> it.next() - 1 <= checked && parked.contains(it.range(), it))
+                ? OptionalLong.of(checked)
+                : OptionalLong.empty();
+    }
+
+    /** Reports that this node has applied revisions. Any thread can call this. */
+    void onRevision() {
+        if (hasWatches()) {
+            hasNewRevisions.set(true);
+            schedule();
         }
     }
 
-    /** Receives a revision that this node has applied. */
-    void onRevision(long revision) {
-        synchronized (this) {
-            skipIfNoneIsParked(revision);
-            if (revision <= checked) {
-                return;
-            }
-        }
-        catchUp();
-    }
-
-    /** The node announces no revisions while it has no watch, so {@link #checked} can be far behind. */
-    private void skipIfNoneIsParked(long revision) {
-        if (parkedByKey.isEmpty() && parkedRanges.isEmpty()) {
-            checked = Math.max(checked, revision);
-        }
-    }
-
-    /** Wakes the parked watches that have events in the revisions that were not checked yet. */
-    void catchUp() {
-        while (true) {
-            long from;
-            synchronized (this) {
-                from = checked + 1;
-            }
-            EtcdKeyspace.History history = read(from);
-            synchronized (this) {
-                if (from == checked + 1) {
-                    wake(from, history);
-                    if (!history.hasMore()) {
-                        return;
-                    }
-                }
+    /** Netty runs a scheduled task only after it has looked at the sockets, unlike one that a task executes. */
+    private void schedule() {
+        if (!isScheduled.getAndSet(true)) {
+            try {
+                var unused = thread.schedule(this::runSlice, 0, TimeUnit.NANOSECONDS);
+            } catch (RejectedExecutionException e) {
+                // The node stops.
             }
         }
     }
 
-    private void wake(long from, EtcdKeyspace.History history) {
-        if (from <= history.dropped()) {
-            wakeAll(from);
+    private void runSlice() {
+        isScheduled.set(false);
+        if (hasNewRevisions.getAndSet(false)) {
+            checkRevisions();
         }
-        for (HistoryRecord revision : history.revisions()) {
-            if (!revision.getLastOmitted().isEmpty()) {
-                wakeAll(revision.getRevision());
-            }
-            for (KeyEvent event : revision.getEventsList()) {
-                String key = KeyRange.text(event.getKv().getKey());
-                List<KeyWatch> affected = new ArrayList<>(parkedByKey.getOrDefault(key, Set.of()));
-                for (KeyWatch watch : parkedRanges) {
-                    if (watch.range().contains(key)) {
-                        affected.add(watch);
-                    }
-                }
-                wake(affected, revision.getRevision());
-            }
+        work = 0;
+        while (work < SLICE && !turns.isEmpty()) {
+            takeTurn(turns.removeFirst());
         }
-        checked = Math.max(checked, history.through());
+        if (!turns.isEmpty()) {
+            schedule();
+        }
     }
 
-    private void wakeAll(long from) {
-        List<KeyWatch> all = new ArrayList<>(parkedRanges);
-        parkedByKey.values().forEach(all::addAll);
-        wake(all, from);
+    private void takeTurn(EtcdCall call) {
+        SequencedSet<KeyWatch> ofCall = awake.get(call);
+        if (ofCall == null || !call.canSend()) {
+            return;
+        }
+        KeyWatch watch = ofCall.removeFirst();
+        if (ofCall.isEmpty()) {
+            awake.remove(call);
+        } else {
+            turns.add(call);
+        }
+        call.runIfOpen(watch::read);
     }
 
-    private void wake(List<KeyWatch> watches, long from) {
-        for (KeyWatch watch : watches) {
-            unpark(watch);
-            watch.wake(from);
+    /** Wakes the parked watches that have events in the next revisions that were not checked yet. */
+    void checkRevisions() {
+        work = 0;
+        Page page = read(checked + 1, ALL_KEYS);
+        if (checked < page.history.dropped()) {
+            wakeParked(ALL_KEYS, checked + 1);
+        }
+        for (HistoryRecord revision : page.history.revisions()) {
+            if (work >= SLICE || parked.isEmpty()) {
+                break;
+            }
+            check(revision);
+        }
+        if (work < SLICE) {
+            checked = Math.max(checked, page.history.through());
+        }
+        skipIfNoneIsParked(page.revision);
+        if (checked < page.revision) {
+            onRevision();
+        }
+    }
+
+    private void check(HistoryRecord revision) {
+        if (!revision.getLastOmitted().isEmpty()) {
+            wakeParked(
+                    new KeyRange(
+                            KeyRange.text(revision.getFirstOmitted()), KeyRange.text(revision.getLastOmitted()) + '\0'),
+                    revision.getRevision());
+        }
+        for (KeyEvent event : revision.getEventsList()) {
+            wakeParked(KeyRange.only(EventSearch.keyOf(event)), revision.getRevision());
+        }
+        checked = revision.getRevision();
+    }
+
+    private void wakeParked(KeyRange changed, long revision) {
+        work++;
+        for (KeyWatch watch : parked.takeOverlapping(changed)) {
+            work++;
+            watch.skipTo(revision);
+            wake(watch);
         }
     }
 }

@@ -32,13 +32,6 @@ final class ObserveStream implements EtcdCall.Handler {
         findLeader();
     }
 
-    @Override
-    public void onWritable() {
-        if (watch != null) {
-            watch.onWritable();
-        }
-    }
-
     private void findLeader() {
         closeWatch();
         call.submitUntilAccepted(

@@ -72,11 +72,6 @@ final class WatchStream implements EtcdCall.Handler {
         serveWaiting();
     }
 
-    @Override
-    public void onWritable() {
-        watches.values().forEach(KeyWatch::onWritable);
-    }
-
     private void serveWaiting() {
         while (!isBusy && !waiting.isEmpty() && !call.isClosed()) {
             Arrived next = waiting.remove();
@@ -206,6 +201,7 @@ final class WatchStream implements EtcdCall.Handler {
     }
 
     private void answerProgress(int retryMillis) {
+        call.connection().watches().checkRevisions();
         OptionalLong reached = call.connection().watches().progress(watches.values());
         if (reached.orElse(0) >= progressWanted) {
             progressWanted = 0;
@@ -217,6 +213,7 @@ final class WatchStream implements EtcdCall.Handler {
     }
 
     private void reportProgress() {
+        call.connection().watches().checkRevisions();
         for (long id : reporting) {
             KeyWatch watch = watches.get(id);
             if (watch != null && call.isWritable()) {

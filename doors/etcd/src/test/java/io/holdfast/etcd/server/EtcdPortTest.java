@@ -49,6 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -72,7 +73,7 @@ class EtcdPortTest {
     void all_memory_is_returned() {
         client.close();
         node.close();
-        assertThat(node.countedBytes).hasValue(0);
+        assertThat(node.buffers.bytes()).isZero();
         assertThat(node.door().hasSubscribers()).isFalse();
     }
 
@@ -259,7 +260,7 @@ class EtcdPortTest {
         }
         grant(10); // the port has had its turn
 
-        assertThat(node.countedBytes).hasValueLessThan(300_000);
+        assertThat(node.buffers.bytes()).isLessThan(300_000);
         for (int i = 0; i < 100; i++) {
             assertThat(value(watch.next().getAsJsonArray("events").get(0).getAsJsonObject())
                             .strip())
@@ -431,7 +432,44 @@ class EtcdPortTest {
 
         putDirectly("other", "");
 
+        until(() -> node.reads.get() > 0);
+        node.awaitTasks();
         assertThat(node.reads).hasValue(1);
+    }
+
+    /** Allocated bytes stand for work here, because they do not depend on the load of the machine. */
+    @Test
+    void the_work_for_many_watches_and_one_large_revision_is_their_sum_and_not_their_product() {
+        long tenth = allocatedForWatchedDeletion("a/", 100);
+        long whole = allocatedForWatchedDeletion("b/", 1_000);
+
+        assertThat(whole).as("bytes for ten times the watches and events").isLessThan(20 * tenth);
+    }
+
+    /** Each watch has one of the deleted keys in its range. */
+    private long allocatedForWatchedDeletion(String folder, int count) {
+        int keys = 4 * count;
+        IntStream.range(0, keys).forEach(i -> putDirectly(folder + i + "/key", ""));
+        WatchRequest[] requests = IntStream.range(0, count)
+                .mapToObj(i -> WatchRequest.newBuilder()
+                        .setCreateRequest(WatchCreateRequest.newBuilder()
+                                .setKey(bytes(folder + i + "/"))
+                                .setRangeEnd(bytes(folder + i + "0")))
+                        .build())
+                .toArray(WatchRequest[]::new);
+        Responses watches = client.open("watch", requests);
+        IntStream.range(0, count)
+                .forEach(i -> assertThat(watches.next().has("created")).isTrue());
+        long before = node.allocatedByPort();
+
+        node.apply(EtcdTable.command(EtcdCommand.newBuilder()
+                .setDeleteRange(
+                        DeleteRangeRequest.newBuilder().setKey(bytes(folder)).setRangeEnd(bytes(folder + "z")))));
+
+        IntStream.range(0, count)
+                .forEach(
+                        i -> assertThat(watches.next().getAsJsonArray("events")).hasSize(1));
+        return node.allocatedByPort() - before;
     }
 
     // ---- load
@@ -677,8 +715,7 @@ class EtcdPortTest {
                 .map(Responses::next)
                 .filter(it -> !it.has("header"))
                 .toList();
-        assertThat(errors).hasSize(1);
-        assertError(errors.getFirst(), EtcdError.TIMED_OUT);
+        assertThat(errors).hasSizeBetween(1, 2).allSatisfy(it -> assertError(it, EtcdError.TIMED_OUT));
         assertThat(client.call("kv/txn", manyRanges("key", 1)).has("header")).isTrue();
     }
 

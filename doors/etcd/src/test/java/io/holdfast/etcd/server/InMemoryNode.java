@@ -1,10 +1,12 @@
 package io.holdfast.etcd.server;
 
+import com.sun.management.ThreadMXBean;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
@@ -22,6 +24,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +50,7 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     final Map<String, DoorCaller> callers = new ConcurrentHashMap<>();
 
     final List<String> audit = new CopyOnWriteArrayList<>();
-    final AtomicLong countedBytes = new AtomicLong();
+    final ConnectionBuffers buffers = new ConnectionBuffers(32L << 20);
     final int port;
 
     final AtomicLong reads = new AtomicLong();
@@ -80,7 +83,10 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        door.serve(channel, new Client());
+                        // It is never closed, so that tests see bytes that the door does not return.
+                        door.serve(channel, new Client(buffers.open(() -> {
+                            var unused = channel.close();
+                        })));
                     }
                 })
                 .bind("127.0.0.1", 0)
@@ -116,6 +122,19 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
         store.restart();
     }
 
+    /** Waits until the thread of the port has run the tasks that are due. */
+    void awaitTasks() {
+        threads.schedule(() -> {}, 0, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+
+    /** {@return the bytes that the thread of the port has allocated} */
+    long allocatedByPort() {
+        ThreadMXBean counters = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        return threads.submit(counters::getCurrentThreadAllocatedBytes)
+                .syncUninterruptibly()
+                .getNow();
+    }
+
     synchronized int waiters() {
         return store.table.waiterCount();
     }
@@ -141,6 +160,11 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     @Override
     public int maxCommandBytes() {
         return MAX_COMMAND_BYTES;
+    }
+
+    @Override
+    public void onMessageThread(Runnable task) {
+        throw new UnsupportedOperationException();
     }
 
     @Override
@@ -209,11 +233,16 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     }
 
     private final class Client implements DoorClient {
+        private final ConnectionBuffers.Account account;
         private String token = "";
+
+        Client(ConnectionBuffers.Account account) {
+            this.account = account;
+        }
 
         @Override
         public ConnectionLimits limits() {
-            return countedBytes::addAndGet;
+            return () -> account;
         }
 
         @Override
@@ -253,7 +282,11 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
         }
 
         @Override
-        public CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock) {
+        public void submit(Function<DoorCaller, Bytes> command, boolean keepsLock, CompletableFuture<Bytes> reply) {
+            var unused = execute(command).thenApply(reply::complete).exceptionally(reply::completeExceptionally);
+        }
+
+        private CompletionStage<Bytes> execute(Function<DoorCaller, Bytes> command) {
             beforeCommand.run();
             Bytes encoded = command.apply(caller().orElseThrow());
             Optional<Refusal> refused =
@@ -273,7 +306,7 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
 
         @Override
         public DoorClient fork() {
-            return new Client();
+            return new Client(account);
         }
 
         @Override

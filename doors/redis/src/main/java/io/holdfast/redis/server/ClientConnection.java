@@ -4,6 +4,8 @@ import static io.holdfast.redis.server.ServerCommands.bulk;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.door.ConnectionBuffers.Counted;
+import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.redis.keyspace.BlockingCommands;
 import io.holdfast.redis.keyspace.CommandTable;
@@ -23,6 +25,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +45,9 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
 
     /** The heap of a subscription, a watched key or a tracked key, without its name. */
     static final int NAME_BYTES = 256;
+
+    /** What a message needs besides its text while it waits for the thread of the connection. */
+    private static final int PUSH_BYTES = 384;
 
     /** How often, and how many times, a subscription checks whether the node has caught up. */
     private static final int CATCH_UP_MILLIS = 50;
@@ -238,22 +244,39 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
 
     /** Sends a message from any thread, unless the client may not receive it or does not read its messages. */
     void push(RedisReply message, Supplier<Delivery> delivery) {
-        if (!context().channel().isActive()) {
-            return;
+        push(message, new SharedBytes(RedisReply.bytes(message)), delivery);
+    }
+
+    /** Like {@link #push(RedisReply, Supplier)}, for a message whose text other connections receive too. */
+    void push(RedisReply message, SharedBytes text, Supplier<Delivery> delivery) {
+        Counted<Push> counted = limits.buffers().hold(new Push(message, delivery), PUSH_BYTES, text);
+        if (counted.get().isPresent()) {
+            context().executor().execute(() -> counted.take().ifPresent(this::send));
         }
-        long bytes = NAME_BYTES + RedisReply.bytes(message);
-        limits.add(bytes);
-        context().executor().execute(() -> {
-            limits.add(-bytes);
-            boolean isReading = context().channel().isWritable() && replies.size() <= 2 * ReplyQueue.MAX_PENDING;
-            Delivery decision = commands.isAuthenticated() ? delivery.get() : Delivery.CLOSE;
-            if (decision == Delivery.CLOSE || (decision == Delivery.SEND && !isReading)) {
-                close();
-            } else if (decision == Delivery.SEND && !closing) {
-                replies.push(message);
+    }
+
+    private record Push(RedisReply message, Supplier<Delivery> delivery) {}
+
+    private void send(Push push) {
+        boolean isReading = context().channel().isWritable() && replies.size() <= 2 * ReplyQueue.MAX_PENDING;
+        Delivery decision = commands.isAuthenticated() ? push.delivery.get() : Delivery.CLOSE;
+        if (decision == Delivery.CLOSE || (decision == Delivery.SEND && !isReading)) {
+            close();
+        } else if (decision == Delivery.SEND && !closing) {
+            replies.push(push.message);
+            if (replies.isWorthSending()) {
                 sendReplies();
             }
-        });
+            advanceLater();
+        }
+    }
+
+    /** Advances after the replies and messages that are already on their way, so that one write sends all of them. */
+    private void advanceLater() {
+        if (!isAdvanceDue) {
+            isAdvanceDue = true;
+            context().executor().execute(this::advance);
+        }
     }
 
     /** What happens to a message. It is decided on the thread of the connection. */
@@ -302,21 +325,20 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         commandBytes += bytes;
         commands.submit(command).whenComplete((reply, problem) -> {
             // The reply counts also while it waits for the thread of the connection.
-            long replyBytes = problem == null ? RedisReply.bytes(reply) : 0;
-            limits.add(replyBytes);
+            Optional<Counted<RedisReply>> counted = problem == null
+                    ? Optional.of(limits.buffers().hold(reply, RedisReply.bytes(reply)))
+                    : Optional.empty();
             Runnable end = () -> {
-                limits.add(-replyBytes);
+                Optional<RedisReply> known = counted.flatMap(Counted::take);
                 commandBytes -= bytes;
                 // A closed connection must not collect the replies to its remaining commands.
-                if (problem != null || !context().channel().isActive()) {
+                if (known.isEmpty() || !context().channel().isActive()) {
                     close();
                     return;
                 }
-                then.accept(explainLevel(command, reply));
-                if (!running && !isAdvanceDue) { // if it is running, the command ended at once, and the caller proceeds
-                    // After the other replies of the same log entry, so that one write sends all of them.
-                    isAdvanceDue = true;
-                    context().executor().execute(this::advance);
+                then.accept(explainLevel(command, known.get()));
+                if (!running) { // if it is running, the command ended at once, and the caller proceeds
+                    advanceLater();
                 }
             };
             if (context().executor().inEventLoop()) {

@@ -2,6 +2,7 @@ package io.holdfast.redis.server;
 
 import static io.holdfast.redis.server.ServerCommands.bulk;
 
+import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.server.ClientConnection.Delivery;
 import io.holdfast.redis.value.CommandException;
@@ -128,13 +129,14 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
     }
 
     @Override
-    public void receive(String channel, String text) {
-        connection.push(RedisReply.strings(List.of("message", channel, text)), () -> delivery(channel, text));
+    public void receive(String channel, String text, SharedBytes shared) {
+        connection.push(RedisReply.strings(List.of("message", channel, text)), shared, () -> delivery(channel, text));
     }
 
     @Override
-    public void receiveByPattern(String pattern, String channel, String text) {
-        connection.push(RedisReply.strings(List.of("pmessage", pattern, channel, text)), () -> delivery(channel, text));
+    public void receiveByPattern(String pattern, String channel, String text, SharedBytes shared) {
+        connection.push(
+                RedisReply.strings(List.of("pmessage", pattern, channel, text)), shared, () -> delivery(channel, text));
     }
 
     @Override

@@ -30,6 +30,9 @@ final class ReplyQueue {
     /** Bytes after which a buffer with replies is sent. */
     private static final int OUTPUT_CHUNK = 64 << 10;
 
+    /** Messages up to this size wait for further ones. Each of many subscribers can hold that much. */
+    private static final int COLLECTED_BYTES = 2 << 10;
+
     private final ConnectionLimits limits;
     private final Deque<PendingReply> pending = new ArrayDeque<>();
     private int window = FIRST_WINDOW;
@@ -71,6 +74,11 @@ final class ReplyQueue {
     /** {@return whether another command can run} */
     boolean hasRoom() {
         return pending.size() < MAX_PENDING && unknown < window && knownBytes < MAX_KNOWN_BYTES;
+    }
+
+    /** {@return whether the known replies should not wait for further ones} */
+    boolean isWorthSending() {
+        return knownBytes >= COLLECTED_BYTES;
     }
 
     /** Keeps the place for a reply that is not known yet. */

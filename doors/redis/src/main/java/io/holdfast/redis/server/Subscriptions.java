@@ -2,6 +2,7 @@ package io.holdfast.redis.server;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.OverBudgetException;
+import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.value.GlobPattern;
 import java.util.Map;
@@ -24,9 +25,9 @@ public final class Subscriptions {
 
     /** Receives messages. */
     interface Subscriber {
-        void receive(String channel, String text);
+        void receive(String channel, String text, SharedBytes shared);
 
-        void receiveByPattern(String pattern, String channel, String text);
+        void receiveByPattern(String pattern, String channel, String text, SharedBytes shared);
 
         void messagesLost();
     }
@@ -66,11 +67,12 @@ public final class Subscriptions {
      * @param text the message
      */
     public void publish(String channel, String text) {
-        byChannel.getOrDefault(channel, Set.of()).forEach(subscriber -> subscriber.receive(channel, text));
+        SharedBytes shared = new SharedBytes((long) channel.length() + text.length());
+        byChannel.getOrDefault(channel, Set.of()).forEach(subscriber -> subscriber.receive(channel, text, shared));
         byPattern.forEach((pattern, subscribers) -> {
             try {
                 if (GlobPattern.matches(pattern, channel, Budget.strict())) {
-                    subscribers.forEach(subscriber -> subscriber.receiveByPattern(pattern, channel, text));
+                    subscribers.forEach(subscriber -> subscriber.receiveByPattern(pattern, channel, text, shared));
                 }
             } catch (OverBudgetException e) {
                 subscribers.forEach(Subscriber::messagesLost);

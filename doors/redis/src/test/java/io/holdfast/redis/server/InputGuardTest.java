@@ -3,6 +3,7 @@ package io.holdfast.redis.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
@@ -22,6 +23,7 @@ class InputGuardTest implements CommandSubmitter, ConnectionLimits {
     private final EmbeddedChannel channel = new EmbeddedChannel(false, false);
     private CompletableFuture<RedisReply> reply = CompletableFuture.completedFuture(RedisReply.OK);
     private boolean isAuthenticated = true;
+    private final ConnectionBuffers.Account account = ConnectionBuffers.unlimited();
     private int tooSlow;
 
     @Override
@@ -46,7 +48,9 @@ class InputGuardTest implements CommandSubmitter, ConnectionLimits {
     }
 
     @Override
-    public void add(long bytes) {}
+    public ConnectionBuffers.Account buffers() {
+        return account;
+    }
 
     private void connect() throws Exception {
         RedisConnections.addHandlers(channel, 1_000, this, this, new Subscriptions());

@@ -3,6 +3,7 @@ package io.holdfast.redis.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.redis.RespConnection;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -165,7 +167,7 @@ class RedisDoorTest {
     void a_waiting_lock_command_tries_again_when_the_lock_is_released() {
         InMemoryCommands commands = new InMemoryCommands(subscriptions);
         EmbeddedChannel waiter = new EmbeddedChannel(); // runs no task that is due later
-        RedisConnections.addHandlers(waiter, 1 << 20, bytes -> {}, commands, subscriptions);
+        RedisConnections.addHandlers(waiter, 1 << 20, TestServer.unlimited(), commands, subscriptions);
         commands.submit(List.of("SET", "lock", "a"));
         waiter.writeInbound(
                 Unpooled.copiedBuffer("HOLDFAST.LOCK lock b PX 60000 WAIT 60000\r\n", StandardCharsets.US_ASCII));
@@ -204,7 +206,7 @@ class RedisDoorTest {
         WithPassword commands = new WithPassword(new InMemoryCommands(subscriptions));
         commands.login("default", "secret");
         EmbeddedChannel subscriber = new EmbeddedChannel();
-        RedisConnections.addHandlers(subscriber, 1 << 20, bytes -> {}, commands, subscriptions);
+        RedisConnections.addHandlers(subscriber, 1 << 20, TestServer.unlimited(), commands, subscriptions);
         subscriber.writeInbound(Unpooled.copiedBuffer("SUBSCRIBE free\r\n", StandardCharsets.US_ASCII));
         subscriptions.publish("free", "1");
         subscriber.runPendingTasks();
@@ -217,6 +219,31 @@ class RedisDoorTest {
         assertThat(subscriber.outboundMessages()).hasSize(2);
         assertThat(subscriber.isOpen()).isFalse();
         subscriber.releaseOutbound();
+    }
+
+    @Test
+    void subscribers_share_a_message_while_it_waits_for_their_threads() {
+        ConnectionBuffers buffers = new ConnectionBuffers(1 << 20);
+        List<EmbeddedChannel> subscribers =
+                Stream.generate(EmbeddedChannel::new).limit(50).toList();
+        for (EmbeddedChannel subscriber : subscribers) {
+            ConnectionBuffers.Account account = buffers.open(() -> {
+                var unused = subscriber.close();
+            });
+            RedisConnections.addHandlers(
+                    subscriber, 1 << 20, () -> account, new InMemoryCommands(subscriptions), subscriptions);
+            subscriber.writeInbound(Unpooled.copiedBuffer("SUBSCRIBE news\r\n", StandardCharsets.US_ASCII));
+            subscriber.releaseOutbound();
+        }
+
+        subscriptions.publish("news", "x".repeat(100_000));
+
+        assertThat(buffers.bytes()).isBetween(100_000L, 200_000L);
+        assertThat(subscribers).allSatisfy(it -> {
+            it.runPendingTasks();
+            assertThat(it.isOpen()).isTrue();
+            assertThat(it.finishAndReleaseAll()).as("has received the message").isTrue();
+        });
     }
 
     /** Requires the password "secret". */

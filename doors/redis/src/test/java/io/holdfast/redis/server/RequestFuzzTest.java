@@ -69,7 +69,7 @@ class RequestFuzzTest {
             Random random = new Random(seed);
             String input = input(random);
             EmbeddedChannel channel = new EmbeddedChannel();
-            RedisConnections.addHandlers(channel, MAX_REQUEST, unused -> {}, commands, subscriptions);
+            RedisConnections.addHandlers(channel, MAX_REQUEST, TestServer.unlimited(), commands, subscriptions);
             for (int at = 0; at < input.length() && channel.isOpen(); ) {
                 int end = Math.min(input.length(), at + 1 + random.nextInt(random.nextBoolean() ? 5 : 500));
                 channel.writeInbound(Unpooled.copiedBuffer(input.substring(at, end), StandardCharsets.ISO_8859_1));
@@ -95,7 +95,7 @@ class RequestFuzzTest {
         for (String start : List.of("$", "*", "GET ", "*1\r\n$")) {
             EmbeddedChannel channel = new EmbeddedChannel();
             RedisConnections.addHandlers(
-                    channel, MAX_REQUEST, unused -> {}, new InMemoryCommands(subscriptions), subscriptions);
+                    channel, MAX_REQUEST, TestServer.unlimited(), new InMemoryCommands(subscriptions), subscriptions);
             channel.writeInbound(Unpooled.copiedBuffer(start, StandardCharsets.ISO_8859_1));
             int sent = 0;
             while (channel.isOpen() && sent < 10 * InputGuard.MAX_LINE) {

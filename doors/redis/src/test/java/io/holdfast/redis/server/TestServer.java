@@ -1,5 +1,7 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.ConnectionLimits;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -22,7 +24,7 @@ public final class TestServer implements AutoCloseable {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel client) {
-                        RedisConnections.addHandlers(client, maxRequestBytes, bytes -> {}, commands, subscriptions);
+                        RedisConnections.addHandlers(client, maxRequestBytes, unlimited(), commands, subscriptions);
                     }
                 })
                 .bind(InetAddress.getLoopbackAddress(), 0)
@@ -38,5 +40,10 @@ public final class TestServer implements AutoCloseable {
     public void close() {
         socket.close().syncUninterruptibly();
         threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+
+    static ConnectionLimits unlimited() {
+        ConnectionBuffers.Account account = ConnectionBuffers.unlimited();
+        return () -> account;
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.redis.RespConnection;
 import io.holdfast.redis.TokenCounter;
 import io.holdfast.redis.keyspace.Keyspace;
@@ -30,11 +31,12 @@ class WaitingClientsTest {
 
     private final class Client {
         final EmbeddedChannel channel = new EmbeddedChannel();
-        long heldBytes;
+        final ConnectionBuffers buffers = new ConnectionBuffers(Long.MAX_VALUE);
+        final ConnectionBuffers.Account account = buffers.open(() -> {});
 
         Client(CommandSubmitter commands) {
             channel.freezeTime();
-            RedisConnections.addHandlers(channel, 1 << 20, bytes -> heldBytes += bytes, commands, subscriptions);
+            RedisConnections.addHandlers(channel, 1 << 20, () -> account, commands, subscriptions);
             clients.add(this);
         }
 
@@ -213,15 +215,15 @@ class WaitingClientsTest {
     @Test
     void tracked_keys_are_limited_and_count_for_the_memory_of_the_connection() {
         Client client = tracking(new Client(keys), "");
-        long before = client.heldBytes;
+        long before = client.buffers.bytes();
 
         String reply =
                 client.call("EVAL \"for i = 1, 5000 do redis.call('exists', i, -i) end redis.call('get', 'last')\" 0");
 
         assertThat(reply).isEqualTo("_ >2 invalidate *1 1");
-        assertThat(client.heldBytes - before).isGreaterThan(2_000_000);
+        assertThat(client.buffers.bytes() - before).isGreaterThan(2_000_000);
         client.call("CLIENT TRACKING OFF");
-        assertThat(client.heldBytes - before).isLessThan(10_000);
+        assertThat(client.buffers.bytes() - before).isLessThan(10_000);
     }
 
     @Test

@@ -6,6 +6,7 @@ import static io.holdfast.zookeeper.server.WatchTable.DATA;
 import static io.holdfast.zookeeper.server.WatchTable.PERSISTENT;
 import static io.holdfast.zookeeper.server.WatchTable.RECURSIVE;
 
+import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorContext;
 import io.holdfast.zookeeper.protocol.KeeperError;
@@ -22,7 +23,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
-/** The watches of one connection. They are no replicated state. {@link KeeperConnections#logOrder} guards them. */
+/** The watches of one connection. They are no replicated state. Only the thread that delivers messages uses them. */
 final class ConnectionWatches {
     /** The heap for the watches on one path, apart from the path. */
     private static final int WATCH_BYTES = 300;
@@ -156,8 +157,12 @@ final class ConnectionWatches {
         }
     }
 
-    void send(ZnodeEvent event) {
-        output.sendNotification(event);
+    private void send(ZnodeEvent event) {
+        output.send(FrameOutput.notification(event));
+    }
+
+    void send(Frames notifications, SharedBytes all) {
+        output.send(notifications, all);
     }
 
     void close() {

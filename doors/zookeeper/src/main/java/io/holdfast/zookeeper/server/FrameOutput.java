@@ -2,6 +2,8 @@ package io.holdfast.zookeeper.server;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.holdfast.door.ConnectionBuffers.Counted;
+import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
@@ -12,6 +14,7 @@ import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
 
@@ -26,21 +29,23 @@ final class FrameOutput {
     private static final int NOTIFICATION_XID = -1;
     private static final int CONNECTED = 3;
 
-    /** What a waiting frame needs besides its bytes. */
-    private static final int FRAME_BYTES = 64;
-
     /** About this much is given to Netty at once, so that the progress of a slow client shows. */
-    private static final int CHUNK_BYTES = 32 << 10;
+    private static final int CHUNK_BYTES = 16 << 10;
+
+    /** After this many chunks, the other connections of the thread have their turn. */
+    private static final int CHUNKS_PER_TURN = 4;
 
     private final Channel channel;
     private final ConnectionLimits limits;
     private final LongSupplier nanoTime;
 
     // This object's lock guards the fields below.
-    private final Deque<String> frames = new ArrayDeque<>();
+    private final Deque<Counted<Frames>> frames = new ArrayDeque<>();
 
-    /** The bytes of the first frame that Netty has already. */
-    private int sentOfFirst;
+    /** The frames of the first element that Netty has already, and the bytes that it has of the next one. */
+    private long sentFrames;
+
+    private int sentBytes;
 
     private boolean isFlushScheduled;
     private boolean isEnded;
@@ -85,27 +90,37 @@ final class FrameOutput {
     }
 
     void sendReply(int xid, long zxid, int error, String body) {
-        send(new JuteWriter().addInt(xid).addLong(zxid).addInt(error).addRaw(body));
+        send(header(xid, zxid, error).addRaw(body).toString());
     }
 
-    /** As in ZooKeeper before 3.9, a notification has no zxid. */
-    void sendNotification(ZnodeEvent event) {
-        String body = new JuteWriter()
+    private static JuteWriter header(int xid, long zxid, int error) {
+        return new JuteWriter().addInt(xid).addLong(zxid).addInt(error);
+    }
+
+    /** {@return the frame for an event} As in ZooKeeper before 3.9, it has no zxid. */
+    static String notification(ZnodeEvent event) {
+        return header(NOTIFICATION_XID, -1, KeeperError.OK)
                 .addInt(event.type())
                 .addInt(CONNECTED)
                 .addString(event.path())
                 .toString();
-        sendReply(NOTIFICATION_XID, -1, KeeperError.OK, body);
     }
 
-    void send(JuteWriter record) {
-        String frame = record.toString();
-        limits.add(FRAME_BYTES + frame.length());
-        synchronized (this) {
-            if (!isEnded) {
-                frames.add(frame);
-                flushLater();
-            }
+    void send(String frame) {
+        add(limits.buffers().hold(new Frames(List.of(frame), 1), Frames.OVERHEAD_BYTES + frame.length()));
+    }
+
+    /** Sends frames that other connections send too. */
+    void send(Frames selection, SharedBytes all) {
+        add(limits.buffers().hold(selection, Frames.OVERHEAD_BYTES, all));
+    }
+
+    private synchronized void add(Counted<Frames> counted) {
+        if (isEnded || counted.get().isEmpty()) {
+            counted.free();
+        } else {
+            frames.add(counted);
+            flushLater();
         }
     }
 
@@ -119,6 +134,7 @@ final class FrameOutput {
     void abort() {
         synchronized (this) {
             isEnded = true;
+            frames.forEach(Counted::free);
             frames.clear();
         }
         var unused = channel.close();
@@ -160,7 +176,11 @@ final class FrameOutput {
             isFlushScheduled = false;
         }
         boolean hasMore = true;
-        while (hasMore && channel.isWritable()) {
+        for (int chunks = 0; hasMore && channel.isWritable(); chunks++) {
+            if (chunks == CHUNKS_PER_TURN) {
+                flushLater();
+                return;
+            }
             hasMore = writeChunk();
         }
     }
@@ -168,15 +188,15 @@ final class FrameOutput {
     /** {@return whether more can be sent} */
     private boolean writeChunk() {
         ByteBuf bytes = channel.alloc().buffer();
-        long counted;
         boolean hasMore;
         boolean isLast;
         synchronized (this) {
             boolean isHeldBack = isHeldBack();
-            counted = isHeldBack ? 0 : takeChunk(bytes);
-            hasMore = !isHeldBack && !frames.isEmpty();
+            hasMore = !isHeldBack && takeChunk(bytes);
             isLast = isEnded && !hasMore;
         }
+        long counted = bytes.readableBytes();
+        limits.add(counted);
         var unused = channel.writeAndFlush(bytes).addListener(written -> {
             limits.add(-counted);
             if (isLast || !written.isSuccess()) {
@@ -186,22 +206,29 @@ final class FrameOutput {
         return hasMore;
     }
 
-    /** {@return the memory that was counted for the frames that end in this chunk} */
-    private synchronized long takeChunk(ByteBuf bytes) {
-        long counted = 0;
+    /**
+     * {@return whether more can be sent} If the limit of memory has dropped a frame, the connection is being closed.
+     */
+    private synchronized boolean takeChunk(ByteBuf bytes) {
         while (!frames.isEmpty() && bytes.readableBytes() < CHUNK_BYTES) {
-            String frame = frames.getFirst();
-            if (sentOfFirst == 0) {
+            Frames first = frames.getFirst().get().orElse(null);
+            if (first == null) {
+                return false;
+            }
+            long next = Long.lowestOneBit(first.selected() & ~sentFrames);
+            String frame = first.all().get(Long.numberOfTrailingZeros(next));
+            if (sentBytes == 0) {
                 bytes.writeInt(frame.length());
             }
-            int end = Math.min(frame.length(), sentOfFirst + CHUNK_BYTES);
-            bytes.writeBytes(frame.substring(sentOfFirst, end).getBytes(ISO_8859_1));
-            sentOfFirst = end;
-            if (end == frame.length()) {
-                counted += FRAME_BYTES + frames.removeFirst().length();
-                sentOfFirst = 0;
+            int end = Math.min(frame.length(), sentBytes + CHUNK_BYTES);
+            bytes.writeBytes(frame.substring(sentBytes, end).getBytes(ISO_8859_1));
+            sentBytes = end == frame.length() ? 0 : end;
+            sentFrames |= end == frame.length() ? next : 0;
+            if (sentFrames == first.selected()) {
+                frames.removeFirst().free();
+                sentFrames = 0;
             }
         }
-        return counted;
+        return !frames.isEmpty();
     }
 }

@@ -184,7 +184,7 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         }
         if (!result.isLive()) {
             if (result.equals(SessionStep.Result.EXPIRED)) {
-                output.send(request.reply(result));
+                output.send(request.reply(result).toString());
             }
             output.end();
             return;
@@ -203,7 +203,7 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         // A new session holds nothing yet, and its first request renews it.
         output.renewed(request.isNewSession() ? nowNanos : startNanos);
         output.setTimeout(timeoutNanos);
-        output.send(request.reply(result));
+        output.send(request.reply(result).toString());
         requests = new SessionRequests(door, client, output, request, number, this::readFrames);
         closeIfSilentFor(timeoutNanos);
         readFrames();

@@ -4,7 +4,6 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.OpenDoor;
-import io.holdfast.zookeeper.protocol.ZnodeEvent;
 import io.holdfast.zookeeper.tree.SessionChange;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import io.netty.channel.Channel;
@@ -21,22 +20,17 @@ import java.util.stream.Stream;
  * Serves the ZooKeeper clients of one node, and has what their connections share. Thread safe.
  *
  * <p>Each request, also a read, is a command in the log. Replies and changes arrive in log order, so a watch starts
- * exactly at the read that sets it, and its notification is sent before any reply that shows the change.
+ * exactly at the read that sets it, and its notification is sent before any reply that shows the change. One thread
+ * handles them and owns the watches, and the threads of the connections never wait for it.
  */
 final class KeeperConnections implements OpenDoor {
     /**
      * Bytes that have left {@link FrameOutput} cannot be held back any more, so Netty and the kernel get few of them. A
      * connection also stops reading while it is not writable.
      */
-    private static final WriteBufferWaterMark OUTPUT = new WriteBufferWaterMark(32 << 10, 64 << 10);
+    private static final WriteBufferWaterMark OUTPUT = new WriteBufferWaterMark(8 << 10, 16 << 10);
 
     private static final int SOCKET_BUFFER_BYTES = 128 << 10;
-
-    /**
-     * Guards the watches, and is held while a reply or a change is handled. A connection also holds it from submitting
-     * a command until it listens for the reply. Otherwise a quick reply could be handled after later changes.
-     */
-    final Object logOrder = new Object();
 
     final WatchTable watches = new WatchTable();
     final DoorContext node;
@@ -93,10 +87,7 @@ final class KeeperConnections implements OpenDoor {
         for (SessionChange change : SessionChange.decode(message)) {
             bySession.getOrDefault(change.session(), List.of()).forEach(it -> it.sessionChanged(change));
         }
-        List<ZnodeEvent> events = TreeKeyspace.decodeMessage(message);
-        synchronized (logOrder) {
-            events.forEach(event -> watches.fire(event, node));
-        }
+        watches.fire(TreeKeyspace.decodeMessage(message), node);
     }
 
     /** Clients reconnect and restore their watches, which then report what was missed. */

@@ -16,6 +16,7 @@ import io.holdfast.zookeeper.tree.TreeReply;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * refused or its outcome is unknown, no later one has an effect, and the connection is closed. A request that concerns
  * only the connection is sent as a ping, and handled at the place of that command in the log.
  *
- * <p>The thread of the connection calls its methods. Replies arrive on another thread.
+ * <p>The thread of the connection calls its methods. Replies are handled on the thread that delivers messages.
  */
 final class SessionRequests {
     /** The connection stops reading at this many requests without a reply, or at this many bytes of them. */
@@ -64,7 +65,7 @@ final class SessionRequests {
     /** No request is read before this many commands are answered. */
     private long pausedUntil;
 
-    // Written with the lock for the log order.
+    // Only the thread that delivers messages writes these.
     private final AtomicLong answered = new AtomicLong();
     private long firstFailed = Long.MAX_VALUE;
     private volatile long lastZxid;
@@ -260,10 +261,9 @@ final class SessionRequests {
         }
         boolean keepsLocks = isAuth && !hasLoggedIn;
         hasLoggedIn |= isAuth;
-        synchronized (door.logOrder) {
-            var unused = client.submit(caller -> encode(pending, caller, stored), keepsLocks)
-                    .whenComplete((reply, unknown) -> replied(pending, reply));
-        }
+        CompletableFuture<Bytes> reply = new CompletableFuture<>();
+        var unused = reply.whenComplete((encoded, unknown) -> replied(pending, encoded));
+        client.submit(caller -> encode(pending, caller, stored), keepsLocks, reply);
     }
 
     private Bytes encode(Pending pending, DoorCaller caller, String stored) {
@@ -275,29 +275,26 @@ final class SessionRequests {
     private void replied(Pending pending, @Nullable Bytes encoded) {
         TreeReply reply = encoded == null ? TreeReply.REFUSED : TreeReply.decode(encoded);
         if (reply.status() == TreeReply.Status.REFUSED) {
-            // This can be the thread that applies entries, for which the holder of the lock may be waiting.
-            output.later(() -> handle(pending, reply));
+            door.node.onMessageThread(() -> handle(pending, reply));
         } else {
             handle(pending, reply);
         }
     }
 
     private void handle(Pending pending, TreeReply reply) {
-        synchronized (door.logOrder) {
-            boolean isNext = pending.number == answered.get();
-            if (reply.status() == TreeReply.Status.EXECUTED && isNext) {
-                output.renewed(pending.arrivedNanos);
-                answer(pending, reply);
-                answered.incrementAndGet();
-            } else {
-                firstFailed = Math.min(firstFailed, pending.number);
-                if (reply.status() == TreeReply.Status.OTHER_CALLER && isNext) {
-                    audit(pending, Map.of("message", "the session belongs to another principal"));
-                }
+        boolean isNext = pending.number == answered.get();
+        if (reply.status() == TreeReply.Status.EXECUTED && isNext) {
+            output.renewed(pending.arrivedNanos);
+            answer(pending, reply);
+            answered.incrementAndGet();
+        } else {
+            firstFailed = Math.min(firstFailed, pending.number);
+            if (reply.status() == TreeReply.Status.OTHER_CALLER && isNext) {
+                audit(pending, Map.of("message", "the session belongs to another principal"));
             }
-            if (answered.get() == firstFailed) {
-                output.end();
-            }
+        }
+        if (answered.get() == firstFailed) {
+            output.end();
         }
         pendingBytes.addAndGet(-pending.bytes);
         client.limits().add(-pending.bytes);
@@ -358,8 +355,6 @@ final class SessionRequests {
 
     /** Removes the watches. The session stays. */
     void close() {
-        synchronized (door.logOrder) {
-            watches.close();
-        }
+        door.node.onMessageThread(watches::close);
     }
 }

@@ -1,17 +1,25 @@
 package io.holdfast.zookeeper.server;
 
+import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.door.DoorContext;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Finds the connections of this node that watch a path. {@link KeeperConnections#logOrder} guards it. */
+/**
+ * Finds the connections of this node that watch a path. Only the thread that delivers messages uses it.
+ *
+ * <p>It sends the notifications of many events in slices. A slice is encoded once, and each connection gets one
+ * selection of it. So time and memory grow with slices × connections, not with events × connections (invariant I8).
+ */
 final class WatchTable {
     // The kinds of watches, as bits. The first two fire once.
     static final int DATA = 1;
@@ -20,12 +28,18 @@ final class WatchTable {
     static final int RECURSIVE = 8;
     static final int ANY = DATA | CHILDREN | PERSISTENT | RECURSIVE;
 
+    private static final int[] KINDS = {DATA, CHILDREN, PERSISTENT, RECURSIVE};
+
     private final Map<String, Set<ConnectionWatches>> byPath = new HashMap<>();
     private int recursiveWatches;
     private volatile int size;
 
+    // The current slice: its notifications, and for each watched path and each of the kinds, which of them match.
+    private final List<String> slice = new ArrayList<>();
+    private final Map<String, long[]> matches = new HashMap<>();
+
     /** Records that a connection now has other kinds of watches on a path. */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // only the holder of the lock writes
+    @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread writes
     void changed(ConnectionWatches connection, String path, int before, int after) {
         recursiveWatches += Integer.bitCount(after & RECURSIVE) - Integer.bitCount(before & RECURSIVE);
         size += Integer.bitCount(after) - Integer.bitCount(before);
@@ -41,25 +55,26 @@ final class WatchTable {
         return size;
     }
 
-    /** Notifies the watches of a node, and those of its parent's children. */
-    void fire(ZnodeEvent event, DoorContext node) {
+    /** Notifies the watches of the nodes, and those of their parents' children. */
+    void fire(List<ZnodeEvent> events, DoorContext node) {
         if (byPath.isEmpty()) {
             return;
         }
-        if (event.type() == ZnodeEvent.CHANGED_BY_STORE) {
-            notify(
-                    new ZnodeEvent(ZnodeEvent.DATA_CHANGED, event.path()),
-                    ANY & ~CHILDREN,
-                    contenders(event.path(), node));
-            return;
+        for (ZnodeEvent event : events) {
+            if (event.type() == ZnodeEvent.CHANGED_BY_STORE) {
+                sendSlice(Set.of());
+                add(new ZnodeEvent(ZnodeEvent.DATA_CHANGED, event.path()), ANY & ~CHILDREN);
+                sendSlice(contenders(event.path(), node));
+                continue;
+            }
+            add(event, event.type() == ZnodeEvent.DELETED ? ANY : ANY & ~CHILDREN);
+            if (event.type() != ZnodeEvent.DATA_CHANGED) {
+                add(
+                        new ZnodeEvent(ZnodeEvent.CHILDREN_CHANGED, ZnodePaths.parentOf(event.path())),
+                        CHILDREN | PERSISTENT);
+            }
         }
-        notify(event, event.type() == ZnodeEvent.DELETED ? ANY : ANY & ~CHILDREN, Set.of());
-        if (event.type() != ZnodeEvent.DATA_CHANGED) {
-            notify(
-                    new ZnodeEvent(ZnodeEvent.CHILDREN_CHANGED, ZnodePaths.parentOf(event.path())),
-                    CHILDREN | PERSISTENT,
-                    Set.of());
-        }
+        sendSlice(Set.of());
     }
 
     /** They get no notification for a lasting watch either, because their client would use up the other one. */
@@ -72,24 +87,68 @@ final class WatchTable {
                         .collect(Collectors.toSet()));
     }
 
-    /** Each connection gets one notification, however many of its watches match. */
-    private void notify(ZnodeEvent event, int kinds, Set<ConnectionWatches> skipped) {
-        Set<ConnectionWatches> notified = new LinkedHashSet<>();
-        String path = event.path();
-        for (ConnectionWatches connection : List.copyOf(byPath.getOrDefault(path, Set.of()))) {
-            if (connection.has(path, kinds) && !skipped.contains(connection)) {
-                notified.add(connection);
-                connection.remove(path, kinds & (DATA | CHILDREN));
-            }
+    /** Adds a notification to the slice, if its path or, for recursive watches, one of its ancestors is watched. */
+    private void add(ZnodeEvent event, int kinds) {
+        if (slice.size() == Frames.MAX_COUNT) {
+            sendSlice(Set.of());
         }
+        String path = event.path();
+        boolean isWatched = match(path, kinds);
         while (recursiveWatches > 0 && (kinds & RECURSIVE) != 0 && !path.equals(ZnodePaths.ROOT)) {
             path = ZnodePaths.parentOf(path);
-            for (ConnectionWatches connection : byPath.getOrDefault(path, Set.of())) {
-                if (connection.has(path, RECURSIVE) && !skipped.contains(connection)) {
-                    notified.add(connection);
+            isWatched |= match(path, RECURSIVE);
+        }
+        if (isWatched) {
+            slice.add(FrameOutput.notification(event));
+        }
+    }
+
+    private boolean match(String path, int kinds) {
+        if (!byPath.containsKey(path)) {
+            return false;
+        }
+        long[] byKind = matches.computeIfAbsent(path, it -> new long[KINDS.length]);
+        for (int i = 0; i < KINDS.length; i++) {
+            byKind[i] |= (kinds & KINDS[i]) != 0 ? 1L << slice.size() : 0;
+        }
+        return true;
+    }
+
+    /** Each connection gets a notification once, however many of its watches match. */
+    private void sendSlice(Set<ConnectionWatches> skipped) {
+        if (slice.isEmpty()) {
+            return;
+        }
+        Map<ConnectionWatches, Long> selections = new LinkedHashMap<>();
+        matches.forEach((path, byKind) -> {
+            for (ConnectionWatches connection : List.copyOf(byPath.getOrDefault(path, Set.of()))) {
+                long selected = skipped.contains(connection) ? 0 : select(connection, path, byKind);
+                if (selected != 0) {
+                    selections.merge(connection, selected, (first, second) -> first | second);
+                }
+            }
+        });
+        List<String> frames = List.copyOf(slice);
+        SharedBytes bytes = new SharedBytes(frames.stream()
+                .mapToLong(it -> Frames.OVERHEAD_BYTES + it.length())
+                .sum());
+        slice.clear();
+        matches.clear();
+        selections.forEach((connection, selected) -> connection.send(new Frames(frames, selected), bytes));
+    }
+
+    /** {@return the notifications for the watches of a connection on one path} Removes those that fire once. */
+    private static long select(ConnectionWatches connection, String path, long[] byKind) {
+        long selected = 0;
+        for (int i = 0; i < KINDS.length; i++) {
+            if (byKind[i] != 0 && connection.has(path, KINDS[i])) {
+                boolean firesOnce = KINDS[i] == DATA || KINDS[i] == CHILDREN;
+                selected |= firesOnce ? Long.lowestOneBit(byKind[i]) : byKind[i];
+                if (firesOnce) {
+                    connection.remove(path, KINDS[i]);
                 }
             }
         }
-        notified.forEach(connection -> connection.send(event));
+        return selected;
     }
 }

@@ -124,9 +124,9 @@ class KeeperLimitsTest {
 
         assertThat(IntStream.rangeClosed(1, count))
                 .allMatch(xid -> client.receive().orElseThrow().xid() == xid);
-        assertThat(node.heldBytes).as("the watches").isGreaterThan(100L * count);
+        assertThat(node.buffers.bytes()).as("the watches").isGreaterThan(100L * count);
         client.disconnect();
-        assertThat(node.heldBytes).isZero();
+        assertThat(node.buffers.bytes()).isZero();
         assertThat(node.door.watches.size()).isZero();
     }
 

@@ -20,6 +20,7 @@ import io.holdfast.core.model.Position;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.view.HoldView;
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
@@ -70,7 +71,9 @@ final class MemoryNode implements DoorContext {
     /** Whether a client needs no credentials although principals exist. */
     boolean admitsAnybody;
 
-    long heldBytes;
+    /** A closed connection keeps its account, so that tests see bytes that the door does not return. */
+    ConnectionBuffers buffers = new ConnectionBuffers(32L << 20);
+
     int commands;
 
     private final EmbeddedChannel timer = new EmbeddedChannel();
@@ -104,7 +107,9 @@ final class MemoryNode implements DoorContext {
         channel.freezeTime();
         channel.config().setAllocator(NOT_TRACKED);
         channels.add(channel);
-        door.serve(channel, new Client());
+        door.serve(channel, new Client(buffers.open(() -> {
+            var unused = channel.close();
+        })));
         return channel;
     }
 
@@ -230,6 +235,11 @@ final class MemoryNode implements DoorContext {
     }
 
     @Override
+    public void onMessageThread(Runnable task) {
+        timer.eventLoop().execute(task);
+    }
+
+    @Override
     public DoorCluster cluster() {
         throw new UnsupportedOperationException();
     }
@@ -251,11 +261,16 @@ final class MemoryNode implements DoorContext {
     }
 
     private final class Client implements DoorClient {
+        private final ConnectionBuffers.Account account;
         private String token = "";
+
+        Client(ConnectionBuffers.Account account) {
+            this.account = account;
+        }
 
         @Override
         public ConnectionLimits limits() {
-            return bytes -> heldBytes += bytes;
+            return () -> account;
         }
 
         @Override
@@ -299,8 +314,8 @@ final class MemoryNode implements DoorContext {
         }
 
         @Override
-        public CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock) {
-            return MemoryNode.this.submit(command.apply(caller().orElseThrow()));
+        public void submit(Function<DoorCaller, Bytes> command, boolean keepsLock, CompletableFuture<Bytes> reply) {
+            log.add(new Submitted(command.apply(caller().orElseThrow()), reply));
         }
 
         @Override

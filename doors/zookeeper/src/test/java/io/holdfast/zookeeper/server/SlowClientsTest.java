@@ -73,6 +73,6 @@ class SlowClientsTest {
         client.create("/large", EPHEMERAL, data);
 
         assertThat(client.data("/large")).isEqualTo(data);
-        assertThat(node.heldBytes).isZero();
+        assertThat(node.buffers.bytes()).isZero();
     }
 }

@@ -1,0 +1,21 @@
+package io.holdfast.server.net;
+
+import io.grpc.Attributes;
+import io.holdfast.door.ConnectionBuffers;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The memory that the calls of one gRPC or HTTP connection use.
+ *
+ * @param answers counts the responses that its client has not received yet
+ * @param requestBytes the bytes of its ordinary calls under way
+ */
+public record ClientConnectionMemory(ConnectionBuffers.Account answers, AtomicLong requestBytes) {
+    /** Each call finds it among the attributes of its connection. */
+    public static final Attributes.Key<ClientConnectionMemory> KEY = Attributes.Key.create("holdfast-memory");
+
+    /** Creates it for a connection without calls. */
+    public ClientConnectionMemory(ConnectionBuffers.Account answers) {
+        this(answers, new AtomicLong());
+    }
+}
