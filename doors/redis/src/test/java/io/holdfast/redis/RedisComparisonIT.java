@@ -37,7 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class RedisComparisonIT {
     private static final int COMMANDS = 20;
-    private final int sequences = Integer.getInteger("redis.sequences", 500);
+    private final int sequences =
+            Integer.getInteger("redis.sequences", Boolean.getBoolean("holdfast.nightly") ? 5_000 : 250);
     private final long firstSeed = Long.getLong("redis.seed", 1);
 
     /** Remaining lifetimes differ by the time that the commands took. */

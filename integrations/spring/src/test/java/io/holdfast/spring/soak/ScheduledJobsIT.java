@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@code -Dsoak.duration=PT5M} runs it for longer. {@code -Dholdfast.seed=N} repeats the choice of faults.
  */
-@Tag("faults")
+@Tag("nightly")
 class ScheduledJobsIT {
     private static final Logger LOG = LoggerFactory.getLogger(ScheduledJobsIT.class);
     private static final Duration DURATION = Duration.parse(
