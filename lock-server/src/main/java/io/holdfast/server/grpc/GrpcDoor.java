@@ -27,9 +27,9 @@ import io.holdfast.server.net.DeferringServerChannel;
 import io.holdfast.server.net.PortCounts;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
+import io.holdfast.server.routing.ForwardConnections;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.NodeSupport;
-import io.holdfast.server.routing.PeerConnections;
 import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.v1.CallServiceGrpc;
@@ -198,7 +198,7 @@ public final class GrpcDoor {
                 .permitKeepAliveTime(1, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 // A client that opens and cancels calls in a loop costs the server more than itself (CVE-2023-44487).
-                .maxRstFramesPerWindow(PeerConnections.MAX_CANCELS, PeerConnections.CANCEL_WINDOW_SECONDS)
+                .maxRstFramesPerWindow(ForwardConnections.MAX_CANCELS, ForwardConnections.CANCEL_WINDOW_SECONDS)
                 .addService(health.getHealthService())
                 .addService(guard.apply(ProtoReflectionServiceV1.newInstance().bindService()));
         secured.forEach(service -> builder.addService(StrictRequests.forServer(service)));

@@ -170,7 +170,7 @@ public final class PeerForwarder implements AutoCloseable {
             Duration timeLeft,
             CallOptions options) {
         Peer peer = peer(member);
-        PeerConnections.Connection connection = peer.connections.enter(canWait);
+        ForwardConnections.Connection connection = peer.connections.enter(canWait);
         Forwarded<A> forwarded = new Forwarded<>(member);
         ClientCall<Q, A> call =
                 newCall(member, connection.channel(), method, timeLeft, options.withStreamTracerFactory(forwarded));
@@ -254,7 +254,7 @@ public final class PeerForwarder implements AutoCloseable {
     private Peer peer(Cluster.Member member) {
         return peers.computeIfAbsent(
                 member.endpoint(),
-                endpoint -> new Peer(new PeerConnections(endpoint, ioThreads, security, maxCallsPerConnection)));
+                endpoint -> new Peer(new ForwardConnections(endpoint, ioThreads, security, maxCallsPerConnection)));
     }
 
     @Override
@@ -276,11 +276,11 @@ public final class PeerForwarder implements AutoCloseable {
 
     /** The requests that are under way to one node. */
     private static final class Peer {
-        final PeerConnections connections;
+        final ForwardConnections connections;
         final Set<ClientCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
         private final AtomicInteger cancellations = new AtomicInteger();
 
-        Peer(PeerConnections connections) {
+        Peer(ForwardConnections connections) {
             this.connections = connections;
         }
 

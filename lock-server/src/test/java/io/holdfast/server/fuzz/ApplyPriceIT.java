@@ -71,7 +71,6 @@ class ApplyPriceIT {
     @Test
     @Tag("nightly")
     void holders_of_a_lock_and_keys_of_a_lease_or_session_cost_linear_time_and_memory() throws Exception {
-        assertThat(run(GrowthCheck.class, 5, Integer.MAX_VALUE))
-                .endsWith("passed\n");
+        assertThat(run(GrowthCheck.class, 5, Integer.MAX_VALUE)).endsWith("passed\n");
     }
 }

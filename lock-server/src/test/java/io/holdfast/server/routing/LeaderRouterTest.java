@@ -328,9 +328,10 @@ class LeaderRouterTest {
     @Test
     void a_cancelled_request_keeps_its_place_on_a_connection_and_waiting_ones_leave_room() {
         EventLoopGroup threads = new NioEventLoopGroup(1);
-        PeerConnections connections = new PeerConnections(leader.member().endpoint(), threads, DoorSecurity.NONE, 4);
+        ForwardConnections connections =
+                new ForwardConnections(leader.member().endpoint(), threads, DoorSecurity.NONE, 4);
         try {
-            PeerConnections.Connection first = connections.enter(true);
+            ForwardConnections.Connection first = connections.enter(true);
             first.leave(false);
             for (int i = 0; i < 3; i++) {
                 assertThat(connections.enter(true)).isSameAs(first);

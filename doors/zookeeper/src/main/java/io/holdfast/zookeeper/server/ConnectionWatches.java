@@ -161,7 +161,7 @@ final class ConnectionWatches {
         output.send(FrameOutput.notification(event));
     }
 
-    void send(Frames notifications, SharedBytes all) {
+    void send(FrameSelection notifications, SharedBytes all) {
         output.send(notifications, all);
     }
 

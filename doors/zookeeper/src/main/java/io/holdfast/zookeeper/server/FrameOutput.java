@@ -40,7 +40,7 @@ final class FrameOutput {
     private final LongSupplier nanoTime;
 
     // This object's lock guards the fields below.
-    private final Deque<Counted<Frames>> frames = new ArrayDeque<>();
+    private final Deque<Counted<FrameSelection>> frames = new ArrayDeque<>();
 
     /** The frames of the first element that Netty has already, and the bytes that it has of the next one. */
     private long sentFrames;
@@ -107,15 +107,16 @@ final class FrameOutput {
     }
 
     void send(String frame) {
-        add(limits.buffers().hold(new Frames(List.of(frame), 1), Frames.OVERHEAD_BYTES + frame.length()));
+        add(limits.buffers()
+                .hold(new FrameSelection(List.of(frame), 1), FrameSelection.OVERHEAD_BYTES + frame.length()));
     }
 
     /** Sends frames that other connections send too. */
-    void send(Frames selection, SharedBytes all) {
-        add(limits.buffers().hold(selection, Frames.OVERHEAD_BYTES, all));
+    void send(FrameSelection selection, SharedBytes all) {
+        add(limits.buffers().hold(selection, FrameSelection.OVERHEAD_BYTES, all));
     }
 
-    private synchronized void add(Counted<Frames> counted) {
+    private synchronized void add(Counted<FrameSelection> counted) {
         if (isEnded || counted.get().isEmpty()) {
             counted.free();
         } else {
@@ -211,7 +212,7 @@ final class FrameOutput {
      */
     private synchronized boolean takeChunk(ByteBuf bytes) {
         while (!frames.isEmpty() && bytes.readableBytes() < CHUNK_BYTES) {
-            Frames first = frames.getFirst().get().orElse(null);
+            FrameSelection first = frames.getFirst().get().orElse(null);
             if (first == null) {
                 return false;
             }

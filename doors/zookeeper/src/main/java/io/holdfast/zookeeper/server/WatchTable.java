@@ -89,7 +89,7 @@ final class WatchTable {
 
     /** Adds a notification to the slice, if its path or, for recursive watches, one of its ancestors is watched. */
     private void add(ZnodeEvent event, int kinds) {
-        if (slice.size() == Frames.MAX_COUNT) {
+        if (slice.size() == FrameSelection.MAX_COUNT) {
             sendSlice(Set.of());
         }
         String path = event.path();
@@ -130,11 +130,11 @@ final class WatchTable {
         });
         List<String> frames = List.copyOf(slice);
         SharedBytes bytes = new SharedBytes(frames.stream()
-                .mapToLong(it -> Frames.OVERHEAD_BYTES + it.length())
+                .mapToLong(it -> FrameSelection.OVERHEAD_BYTES + it.length())
                 .sum());
         slice.clear();
         matches.clear();
-        selections.forEach((connection, selected) -> connection.send(new Frames(frames, selected), bytes));
+        selections.forEach((connection, selected) -> connection.send(new FrameSelection(frames, selected), bytes));
     }
 
     /** {@return the notifications for the watches of a connection on one path} Removes those that fire once. */

@@ -8,7 +8,7 @@ import java.util.List;
  * @param all at most 64 frames without their lengths, with one byte in each character
  * @param selected has bit {@code i} if the connection sends frame {@code i}
  */
-record Frames(List<String> all, long selected) {
+record FrameSelection(List<String> all, long selected) {
     static final int MAX_COUNT = Long.SIZE;
 
     /** What a waiting frame, or a selection of frames, needs besides its bytes. */

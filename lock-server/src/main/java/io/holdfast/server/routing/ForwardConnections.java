@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * queue further calls, and too many cancellations would end all calls. So the calls of many clients are spread over as
  * many connections as they need (invariant I8). One is usually enough.
  */
-public final class PeerConnections {
+public final class ForwardConnections {
     /** A node closes a connection that cancels more calls than this within {@link #CANCEL_WINDOW_SECONDS}. */
     public static final int MAX_CANCELS = 5_000;
 
@@ -53,7 +53,7 @@ public final class PeerConnections {
      *
      * @param maxCallsPerConnection the limit of this node, which the other one is expected to have too
      */
-    PeerConnections(String endpoint, EventLoopGroup ioThreads, DoorSecurity security, int maxCallsPerConnection) {
+    ForwardConnections(String endpoint, EventLoopGroup ioThreads, DoorSecurity security, int maxCallsPerConnection) {
         this.endpoint = endpoint;
         this.ioThreads = ioThreads;
         this.security = security;
