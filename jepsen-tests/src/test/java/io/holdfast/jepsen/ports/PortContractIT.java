@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.Owner;
@@ -375,7 +376,15 @@ class PortContractIT {
                     .ignoreExceptions()
                     .untilAsserted(() ->
                             new Socket(clients.login().host(), clients.login().port()).close());
-            assertThat(connect(port, clients.login()).tryLock(freshName())).isPresent();
+            try {
+                assertThat(connect(port, clients.login()).tryLock(freshName())).isPresent();
+            } catch (HoldfastException.TooLate e) {
+                // The limit of the Java client that docs/ports.md names. The node has caught up by now.
+                assertThat(e.mayHaveTakenEffect())
+                        .as("after a late first attempt")
+                        .isTrue();
+                assertThat(connect(port, clients.login()).tryLock(freshName())).isPresent();
+            }
 
             assertThat(clients.holder().isLost()).as("the holder has given up").isFalse();
             assertThat(clients.waiter()).isNotDone();
