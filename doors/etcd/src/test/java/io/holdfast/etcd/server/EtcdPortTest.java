@@ -715,7 +715,7 @@ class EtcdPortTest {
                 .map(Responses::next)
                 .filter(it -> !it.has("header"))
                 .toList();
-        assertThat(errors).hasSizeBetween(1, 2).allSatisfy(it -> assertError(it, EtcdError.TIMED_OUT));
+        assertThat(errors).hasSize(2).allSatisfy(it -> assertError(it, EtcdError.TIMED_OUT));
         assertThat(client.call("kv/txn", manyRanges("key", 1)).has("header")).isTrue();
     }
 
