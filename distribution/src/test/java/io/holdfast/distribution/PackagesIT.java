@@ -140,7 +140,7 @@ class PackagesIT {
         String port = "";
         int code = PORT_IN_USE;
         for (int i = 0; i < MAX_STARTS && code == PORT_IN_USE; i++) {
-            port = Integer.toString(ThreadLocalRandom.current().nextInt(12_000, 32_000));
+            port = Integer.toString(ThreadLocalRandom.current().nextInt(24_000, 31_000));
             code = start(words(holdfast, "up", "--nodes", "1", "--data", data, "--port", port))
                     .waitFor();
         }

@@ -26,8 +26,8 @@ import java.util.function.Consumer;
  */
 final class Demo {
     private static final int NODES = 3;
-    private static final int LOWEST_PORT = 20_000;
-    private static final int HIGHEST_PORT = 32_000; // below the ports that systems give to clients
+    private static final int LOWEST_PORT = 24_000; // above the ports that Ports.free promises to others
+    private static final int HIGHEST_PORT = 31_000; // below the ports that systems give to clients
     private static final int MAX_TRIES = 20;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String LOCK = "tickets/8";
