@@ -31,6 +31,7 @@ import io.netty.channel.ServerChannel;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -182,6 +183,11 @@ public final class DoorPort implements AutoCloseable {
         public void tooSlow() {
             counts.tooSlow().increment();
         }
+    }
+
+    /** {@return the threads that serve the connections} */
+    public Iterable<EventExecutor> threads() {
+        return threads;
     }
 
     /** {@return what tells the door about applied log entries} */

@@ -41,6 +41,7 @@ import io.holdfast.v1.WatchServiceGrpc;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -255,6 +256,11 @@ public final class GrpcDoor {
     public void setServing(boolean isServing) {
         ServingStatus status = isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
         HEALTH_NAMES.forEach(name -> health.setStatus(name, status));
+    }
+
+    /** {@return the threads that serve the connections} */
+    public Iterable<EventExecutor> threads() {
+        return ioThreads;
     }
 
     /**

@@ -19,6 +19,8 @@ public record Trouble(Kind kind, String message) {
         OUT_OF_TOUCH,
         /** The state of the node is older than a few seconds, and it is still applying the log. */
         CATCHING_UP,
+        /** A thread of a port for clients has been blocked or busy for several seconds. */
+        PORT_STALLED,
         /** The disk of the data folder is full. */
         DISK_FULL,
         /** The disk has less free space than {@code disk.reserve}. */

@@ -32,6 +32,7 @@ import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.handler.timeout.WriteTimeoutHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -82,6 +83,11 @@ public final class HttpDoor implements AutoCloseable {
         this.threads = threads;
         this.executors = executors;
         this.channel = channel;
+    }
+
+    /** {@return the threads that serve the connections} */
+    public Iterable<EventExecutor> threads() {
+        return threads;
     }
 
     /**

@@ -18,7 +18,7 @@ import java.util.OptionalLong;
  *
  * <p>A node serves requests while it can answer them correctly: it takes part in the cluster, knows a leader, has
  * contact with it (or with a majority, if it is the leader itself), and its state was up to date at most a few seconds
- * ago.
+ * ago. A node with a stalled port does not serve either.
  */
 final class HealthRule {
     /** Longer than an election takes. */
@@ -69,9 +69,10 @@ final class HealthRule {
         troubles.addAll(seen.others());
         // A leader cannot commit anything while its disk does not respond.
         boolean isBlocked = seen.disk().isStalled() && seen.view().role() == Cluster.Role.LEADER;
+        boolean hasStalledPort = troubles.stream().anyMatch(it -> it.kind() == Kind.PORT_STALLED);
         return new Health(
                 node,
-                idle.isEmpty() && !isBlocked,
+                idle.isEmpty() && !isBlocked && !hasStalledPort,
                 seen.view().leaderId(),
                 troubles,
                 seen.dataFolder(),

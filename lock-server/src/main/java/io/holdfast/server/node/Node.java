@@ -12,6 +12,7 @@ import io.holdfast.server.doors.DoorEndpoint;
 import io.holdfast.server.doors.DoorPort;
 import io.holdfast.server.grpc.GrpcDoor;
 import io.holdfast.server.health.Health;
+import io.holdfast.server.health.StalledPorts;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.http.HttpDoor;
 import io.holdfast.server.metrics.MetricsPort;
@@ -77,6 +78,7 @@ public final class Node implements AutoCloseable {
     private final Optional<Trouble> openRaftPort;
     private final PeerTroubles peerTroubles;
     private final LockConflicts conflicts = new LockConflicts();
+    private final StalledPorts stalledPorts = new StalledPorts(HealthRule.MAX_AGE, System::nanoTime);
     private final ExecutorService answerThread =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-answers", true));
     private final AnswerQueue answers = new AnswerQueue(answerThread);
@@ -211,6 +213,7 @@ public final class Node implements AutoCloseable {
             throw new StartException(config.file() + ": cannot listen for clients on "
                     + config.get(ConfigKeys.BIND_CLIENT) + ": " + root(e));
         }
+        stalledPorts.watch("client", door.threads());
         door.doorMembers().start(config, () -> !isStopping.get() && isUpToDate());
         for (DoorEndpoint endpoint : door.doorEndpoints()) {
             openDoor(endpoint);
@@ -316,6 +319,7 @@ public final class Node implements AutoCloseable {
             DoorPort port = new DoorPort(endpoint, config, door.doorMembers(), security);
             doorPorts.add(port);
             port.listen(listen.get());
+            stalledPorts.watch(endpoint.door().name(), port.threads());
         } catch (IOException e) {
             close();
             throw new StartException(
@@ -351,6 +355,7 @@ public final class Node implements AutoCloseable {
                     door.localServices(),
                     pages,
                     security);
+            stalledPorts.watch("HTTP", http.threads());
         } catch (IOException e) {
             close();
             throw new StartException(config.file() + ": cannot serve HTTP clients: " + root(e));
@@ -377,6 +382,7 @@ public final class Node implements AutoCloseable {
                         started.snapshotFailure(),
                         security.certificates().map(NodeCertificates::expires),
                         Stream.of(
+                                        stalledPorts.trouble().stream(),
                                         cluster.memory().troubles(StoreMemory.heapMib()).stream(),
                                         conflicts.trouble().stream(),
                                         encryptionProblems().stream(),
@@ -412,6 +418,7 @@ public final class Node implements AutoCloseable {
         if (!doorPorts.isEmpty()) {
             door.doorMembers().poll();
         }
+        stalledPorts.poll();
         door.setServing(health(started).isServing());
         Cluster.View view = cluster.view();
         if (view.leaderId().isPresent() && !view.leaderId().equals(lastLeader)) {

@@ -27,6 +27,14 @@ class HealthRuleTest {
     private DiskState disk = GOOD_DISK;
     private Optional<String> snapshotFailure = Optional.empty();
     private Optional<Instant> certificateExpires = Optional.empty();
+    private List<Trouble> others = List.of();
+
+    @Test
+    void a_node_with_a_stalled_port_does_not_serve() {
+        others = List.of(new Trouble(Kind.PORT_STALLED, "the etcd port"));
+
+        assertNotServing(Kind.PORT_STALLED, "the etcd port");
+    }
 
     @Test
     void a_follower_that_has_the_log_and_contact_with_its_leader_serves() {
@@ -143,7 +151,7 @@ class HealthRuleTest {
                         disk,
                         snapshotFailure,
                         certificateExpires,
-                        List.of(),
+                        others,
                         NOW));
     }
 
