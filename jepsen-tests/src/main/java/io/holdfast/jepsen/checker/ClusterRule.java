@@ -60,6 +60,12 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
     /** A store refuses new locks before its nodes run out of memory, and continues to renew, release and read. */
     static final Checker BOUNDED_STORE = seenBy("bounded-store", Nemeses.FULL_STORE);
 
+    /** A noisy neighbour harms no quiet client. These never change their node, so another fault excuses any harm. */
+    static final Checker QUIET_CLIENTS = seenIn(
+            "quiet-clients",
+            evidence -> evidence.faults().stream()
+                    .filter(fault -> fault.nemesis().equals(Nemeses.NEIGHBOUR) && isAlone(fault, evidence)));
+
     /** Each fault took effect. A run whose faults disturbed nobody proves nothing. */
     static final Checker FAULTS_TOOK_EFFECT =
             new ClusterRule("faults-took-effect", evidence -> evidence.faults().size(), ClusterRule::withoutEffect);
@@ -77,8 +83,13 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
 
     /** {@return a rule that one nemesis checks while its fault is present} */
     private static Checker seenBy(String name, String nemesis) {
-        Function<Evidence, Stream<InjectedFault>> faults = evidence ->
-                evidence.faults().stream().filter(fault -> fault.nemesis().equals(nemesis));
+        return seenIn(
+                name,
+                evidence -> evidence.faults().stream()
+                        .filter(fault -> fault.nemesis().equals(nemesis)));
+    }
+
+    private static Checker seenIn(String name, Function<Evidence, Stream<InjectedFault>> faults) {
         return new ClusterRule(
                 name,
                 evidence -> (int) faults.apply(evidence).count(),
@@ -135,11 +146,14 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
                         .toList();
     }
 
+    private static boolean isAlone(InjectedFault fault, Evidence evidence) {
+        return evidence.faults().stream().noneMatch(other -> !other.equals(fault) && other.overlaps(fault));
+    }
+
     /** Another fault at the same time may have hidden this one: nobody notices that a dead node is cut off. */
     private static List<String> withoutEffect(Evidence evidence) {
         return evidence.faults().stream()
-                .filter(fault -> fault.effect().isEmpty()
-                        && evidence.faults().stream().noneMatch(other -> !other.equals(fault) && other.overlaps(fault)))
+                .filter(fault -> fault.effect().isEmpty() && isAlone(fault, evidence))
                 .map(fault -> fault.what() + ": nothing shows that it took effect")
                 .toList();
     }

@@ -32,6 +32,7 @@ public final class Rules {
                             new KeptLeases(),
                             ClusterRule.PERMISSIONS,
                             ClusterRule.BOUNDED_STORE,
+                            ClusterRule.QUIET_CLIENTS,
                             ClusterRule.SOUND_NODES,
                             ClusterRule.FAULTS_TOOK_EFFECT))
             .toList();

@@ -23,6 +23,7 @@ import picocli.CommandLine.ScopeType;
             ReplayCommand.class,
             CheckRunCommand.class,
             MatrixCommand.class,
+            NeighboursCommand.class,
             SimulateCommand.class,
             ModelCommand.class
         },

@@ -24,6 +24,9 @@ public final class Nemeses {
     /** New locks are refused meanwhile. */
     public static final String FULL_STORE = "full-store";
 
+    /** Needs nodes {@link io.holdfast.jepsen.process.RealCluster#WITH_HTTP_PORT}. */
+    public static final String NEIGHBOUR = "noisy-neighbour";
+
     /** The start of the names of all disk faults. Nodes may log errors about a bad disk. */
     public static final String DISK = "disk-";
 
@@ -159,6 +162,12 @@ public final class Nemeses {
                 StoreFaults.fill(),
                 1,
                 4);
+        add(
+                NEIGHBOUR,
+                "one client uses two limits of a port at a time, beside quiet clients at all ports",
+                NeighbourFaults.noise(),
+                2,
+                5);
     }
 
     private Nemeses() {}

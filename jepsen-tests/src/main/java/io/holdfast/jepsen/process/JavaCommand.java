@@ -36,6 +36,26 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
                 filtered(System.getProperty("java.class.path"), name -> !name.equals("test-classes")));
     }
 
+    /** {@return the JDK of this JVM with the heap, collector and compilers that {@code holdfast server} uses} */
+    public static JavaCommand likeTheLauncher(String classPath) {
+        JavaCommand java = new JavaCommand(
+                likeThisJvm().java(),
+                List.of(
+                        "--enable-native-access=ALL-UNNAMED",
+                        "-Xmx512m",
+                        "-XX:FreqInlineSize=100",
+                        "-XX:InlineSmallCode=1000",
+                        "-XX:MaxInlineLevel=9",
+                        "-XX:+UseG1GC",
+                        "-Xmn32m",
+                        "-XX:MaxTenuringThreshold=1",
+                        "-XX:+ExitOnOutOfMemoryError",
+                        "-XX:MetaspaceSize=128m",
+                        "-XX:ReservedCodeCacheSize=128m"),
+                classPath);
+        return Runtime.version().feature() >= 25 ? java.with("-XX:+UseCompactObjectHeaders") : java;
+    }
+
     /** {@return the same with a class archive; if the archive does not fit, the JVM only starts more slowly} */
     JavaCommand reading(Path archive) {
         return with("-XX:SharedArchiveFile=" + archive).with("-Xlog:cds=off");

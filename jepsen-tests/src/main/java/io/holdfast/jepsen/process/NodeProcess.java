@@ -24,13 +24,15 @@ public final class NodeProcess extends ManagedProcess {
     public static final String OLD_VERSION = "upgrade:\n  max-feature-level: 1\n";
 
     private final Site site;
+    private final Optional<String> httpAddress;
     private final Path folder;
     private final List<String> command;
     private final WireConnection wire;
 
-    NodeProcess(Site site, Path folder, List<String> command) {
+    NodeProcess(Site site, Optional<String> httpAddress, Path folder, List<String> command) {
         super(site.host());
         this.site = site;
+        this.httpAddress = httpAddress;
         this.folder = folder;
         this.command = List.copyOf(command);
         this.wire = new WireConnection(site.listens().endpoint());
@@ -49,6 +51,11 @@ public final class NodeProcess extends ManagedProcess {
     /** {@return where it listens itself; no network fault disturbs this address} */
     public NodeAddress listens() {
         return site.listens();
+    }
+
+    /** {@return host:port of its HTTP API, which it has only {@link RealCluster#WITH_HTTP_PORT}} */
+    public String httpAddress() {
+        return httpAddress.orElseThrow(() -> new IllegalStateException(id() + " has no HTTP port"));
     }
 
     /** {@return a connection to it that no network fault disturbs} */

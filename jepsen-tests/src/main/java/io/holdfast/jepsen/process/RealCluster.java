@@ -7,6 +7,7 @@ import io.holdfast.jepsen.network.OpenNetwork;
 import io.holdfast.jepsen.network.Site;
 import io.holdfast.server.config.Doors;
 import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.port.Ports;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.GetNodeStatusResponse.Role;
 import java.io.IOException;
@@ -35,6 +36,9 @@ import org.awaitility.core.ConditionTimeoutException;
  * <p>Owned by one thread. Any thread may use the connections and {@link #leader()}.
  */
 public final class RealCluster implements AutoCloseable {
+    /** In the settings, makes each node listen on {@link NodeProcess#httpAddress()}. */
+    public static final String WITH_HTTP_PORT = "# with an HTTP port\n";
+
     /** A JVM starts slowly if others use the same processors. */
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
@@ -136,6 +140,10 @@ public final class RealCluster implements AutoCloseable {
                 .keySet()
                 .forEach(door ->
                         config.append("  " + door + ": " + site.listens().doorAddress(door) + "\n"));
+        Optional<String> http = nodeSettings.contains(WITH_HTTP_PORT)
+                ? Optional.of(site.listens().host() + ":" + Ports.free())
+                : Optional.empty();
+        http.ifPresent(address -> config.append("  http: " + address + "\n"));
         if (!site.listens().host().equals("127.0.0.1")) {
             config.append("tls:\n  raft: insecure\n"); // only this machine reaches its network namespaces
         }
@@ -145,7 +153,7 @@ public final class RealCluster implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write " + file, e);
         }
-        return new NodeProcess(site, home, java.running(MAIN, "server", "--config", file.toString()));
+        return new NodeProcess(site, http, home, java.running(MAIN, "server", "--config", file.toString()));
     }
 
     /**

@@ -202,7 +202,8 @@ public final class FaultRun {
                 ? ""
                 : "raft:\n  election-timeout-min: " + timeout + "ms\n  election-timeout-max: " + timeout * 3 / 2
                         + "ms\n";
-        return SETTINGS + elections + (spec.nemeses().contains(Nemeses.UPGRADE) ? NodeProcess.OLD_VERSION : "");
+        String http = spec.nemeses().contains(Nemeses.NEIGHBOUR) ? RealCluster.WITH_HTTP_PORT : "";
+        return SETTINGS + elections + http + (spec.nemeses().contains(Nemeses.UPGRADE) ? NodeProcess.OLD_VERSION : "");
     }
 
     private static List<String> endpoints(RealCluster cluster) {

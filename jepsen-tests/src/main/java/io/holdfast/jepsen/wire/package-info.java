@@ -1,4 +1,4 @@
-/** A client for the gRPC protocol without the client library. */
+/** Clients for the protocols of all ports that use no client library. */
 @NullMarked
 package io.holdfast.jepsen.wire;
 

@@ -233,8 +233,8 @@ public final class ConfigKeys {
 
     private ConfigKeys() {}
 
-    /** {@return all keys of a node with these doors, except {@link #MEMBERS}, which is a list} */
-    static List<ConfigKey<?>> all(List<FrontDoor> doors) {
+    /** {@return all keys of a node with these doors, except {@code members}, which is a list} */
+    public static List<ConfigKey<?>> all(List<FrontDoor> doors) {
         List<ConfigKey<?>> all = new ArrayList<>(DECLARED);
         for (FrontDoor door : doors) {
             all.add(all.indexOf(BIND_HTTP), bind(door));

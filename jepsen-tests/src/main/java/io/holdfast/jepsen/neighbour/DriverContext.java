@@ -1,0 +1,97 @@
+package io.holdfast.jepsen.neighbour;
+
+import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.PipelinedLine.Traffic;
+import io.holdfast.jepsen.wire.WireRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
+import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
+
+/** The names, amounts and connections of one client. Thread safe. */
+final class DriverContext implements AutoCloseable {
+    /** So many requests of a preparation are sent at a time. */
+    private static final int WINDOW = 500;
+
+    private final String address;
+    private final String prefix;
+    private final ToIntFunction<Factor> amounts;
+    private final Duration timeout;
+    private final Traffic traffic = new Traffic();
+    private final Set<PipelinedLine> lines = ConcurrentHashMap.newKeySet();
+
+    /**
+     * Does not connect yet.
+     *
+     * @param prefix starts all names of the client; letters, digits and hyphens that no other client uses
+     * @param timeout for each answer
+     */
+    DriverContext(String address, String prefix, ToIntFunction<Factor> amounts, Duration timeout) {
+        this.address = address;
+        this.prefix = prefix;
+        this.amounts = amounts;
+        this.timeout = timeout;
+    }
+
+    int amount(Factor factor) {
+        return amounts.applyAsInt(factor);
+    }
+
+    Duration timeout() {
+        return timeout;
+    }
+
+    Traffic traffic() {
+        return traffic;
+    }
+
+    String prefix() {
+        return prefix;
+    }
+
+    String name(String rest) {
+        return prefix + "/" + rest;
+    }
+
+    /** {@return a name of {@link Factor#NAME_SIZE} bytes in a folder} */
+    String longName(String folder, String unique) {
+        String start = name(folder + "/");
+        return start + "n".repeat(Math.max(0, amount(Factor.NAME_SIZE) - start.length() - unique.length())) + unique;
+    }
+
+    /** Connects a line, which {@link #close} closes. */
+    PipelinedLine connect(PipelinedLine line) throws IOException {
+        lines.add(line);
+        line.connect(address, timeout);
+        return line;
+    }
+
+    /** Sends requests in groups, and waits for the answers of each group. */
+    void run(PipelinedLine line, int count, IntFunction<WireRequest> request) throws IOException {
+        for (int first = 0; first < count; first += WINDOW) {
+            line.send(list(first, Math.min(WINDOW, count - first), request));
+            line.awaitAnswers(timeout);
+        }
+    }
+
+    void run(PipelinedLine line, WireRequest request) throws IOException {
+        run(line, 1, i -> request);
+    }
+
+    static <T> List<T> list(int first, int count, IntFunction<T> element) {
+        return IntStream.range(first, first + count).mapToObj(element).toList();
+    }
+
+    /** Closes all lines. New ones can be opened afterwards. */
+    @Override
+    public void close() {
+        for (PipelinedLine line : lines) {
+            line.close();
+            lines.remove(line);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package io.holdfast.jepsen.neighbour;
+
+import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.WireRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/** Translates the steps of a {@link QuietClient} or a {@link Neighbour} into one protocol. Each client has its own. */
+interface PortDriver {
+    /** {@return a new connection} */
+    PipelinedLine open() throws IOException;
+
+    /** {@return a connection of a quiet client, which still has the locks of its previous connection} */
+    default PipelinedLine reopen(Duration ttl) throws IOException {
+        return open();
+    }
+
+    /** Acquires a free lock, or throws. */
+    void acquire(PipelinedLine line, String name, Duration ttl) throws IOException;
+
+    /** {@return whether the lock is still held} */
+    boolean renew(PipelinedLine line, String name, Duration ttl) throws IOException;
+
+    void release(PipelinedLine line, String name) throws IOException;
+
+    /** Stores what the other steps need, and acquires the locks of {@link Factor#HOLDERS}. */
+    void prepare(PipelinedLine line) throws IOException;
+
+    /** {@return a request that stores a key which is no lock, with a value of this size} */
+    default WireRequest store(int number, int bytes) {
+        throw new UnsupportedOperationException("this protocol stores only locks");
+    }
+
+    /**
+     * {@return what a connection sends before it waits for answers}
+     *
+     * @param kind one of {@link Neighbour#REQUEST_KINDS}
+     * @param variant 0 to 3; chooses among several requests of this kind
+     */
+    List<WireRequest> batch(Factor kind, int variant);
+
+    /** {@return how many of {@link Factor#WATCHERS}, {@link Factor#IDLE_WATCHES} or waiters one connection gets} */
+    int perLine(Factor factor);
+
+    /** {@return the requests that start these watches or waiters} */
+    List<WireRequest> listeners(Factor factor, int first, int count);
+
+    /** Acquires the locks of {@link Factor#EVENTS}, and returns the request that releases all of them. */
+    WireRequest acquireMany(PipelinedLine line, int generation) throws IOException;
+
+    /** Starts some leases of {@link Factor#EXPIRIES}. */
+    void startExpiring(PipelinedLine line, int first, int count, Duration ttl) throws IOException;
+
+    /**
+     * Removes what would otherwise stay for more than a minute.
+     *
+     * @param stored how many keys {@link #store} was asked for
+     */
+    void cleanUp(PipelinedLine line, int stored) throws IOException;
+}

@@ -1,0 +1,60 @@
+package io.holdfast.jepsen.neighbour;
+
+import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.RepeatedAction;
+import io.holdfast.jepsen.wire.HttpLine;
+import io.holdfast.jepsen.wire.PipelinedLine;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+
+/** Asks a node for {@code /readyz} while one of its holders has been waiting for a long time. */
+final class ReadinessWatch {
+    private static final Duration PAUSE = Duration.ofMillis(250);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    private final NodeProcess node;
+    private final RepeatedAction polling;
+    private volatile Optional<String> violation = Optional.empty();
+
+    /**
+     * Starts to watch.
+     *
+     * @param holders the quiet clients of the node that only renew, which a node that is ready has no reason to refuse
+     * @param grace how long a node may take to notice that a port does not serve
+     */
+    ReadinessWatch(NodeProcess node, List<QuietClient> holders, Duration grace) {
+        this.node = node;
+        polling = new RepeatedAction(() -> {
+            for (QuietClient holder : holders) {
+                Duration pause = holder.presentPause();
+                if (pause.compareTo(grace) > 0
+                        && violation.isEmpty()
+                        && isReady()
+                        && holder.presentPause().compareTo(pause) > 0) {
+                    violation = Optional.of(
+                            node.id() + " was ready although " + holder + " had waited " + pause.toSeconds() + " s");
+                }
+            }
+            LockSupport.parkNanos(PAUSE.toNanos());
+        });
+    }
+
+    private boolean isReady() {
+        try (HttpLine line = new HttpLine(new PipelinedLine.Traffic())) {
+            line.connect(node.httpAddress(), TIMEOUT);
+            var unused = line.call(HttpLine.get("/readyz"), TIMEOUT);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** {@return the first time that the node was wrong} */
+    Optional<String> stop() {
+        polling.stop();
+        return violation;
+    }
+}

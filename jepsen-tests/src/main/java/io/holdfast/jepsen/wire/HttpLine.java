@@ -1,0 +1,50 @@
+package io.holdfast.jepsen.wire;
+
+import com.google.protobuf.ByteString;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.Locale;
+
+/** A line to the HTTP port. An answer is the body of a response; an event stream never has one. */
+public final class HttpLine extends PipelinedLine {
+    private static final String HEADERS =
+            " HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + HarnessToken.VALUE + "\r\n";
+    private static final String LENGTH = "content-length:";
+
+    /** Does not connect yet. */
+    public HttpLine(Traffic traffic) {
+        super(traffic);
+    }
+
+    /** {@return a GET request} */
+    public static WireRequest get(String target) {
+        return WireRequest.of(ByteString.copyFromUtf8("GET " + target + HEADERS + "\r\n"));
+    }
+
+    /** {@return a POST request with a body in ASCII} */
+    public static WireRequest post(String target, String json) {
+        return WireRequest.of(ByteString.copyFromUtf8("POST " + target + HEADERS
+                + "Content-Type: application/json\r\nContent-Length: " + json.length() + "\r\n\r\n" + json));
+    }
+
+    @Override
+    void greet(Duration timeout) {}
+
+    @Override
+    void read(DataInputStream input) throws IOException {
+        boolean isOk = textLine(input).startsWith("HTTP/1.1 200");
+        int length = -1;
+        for (String header = textLine(input); !header.isEmpty(); header = textLine(input)) {
+            if (header.toLowerCase(Locale.ROOT).startsWith(LENGTH)) {
+                length = Integer.parseInt(header.substring(LENGTH.length()).strip());
+            }
+        }
+        if (length < 0) {
+            var unused = input.transferTo(OutputStream.nullOutputStream());
+        } else {
+            answer(!isOk, beginning(input, length));
+        }
+    }
+}

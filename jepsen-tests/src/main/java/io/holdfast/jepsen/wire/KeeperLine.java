@@ -1,0 +1,117 @@
+package io.holdfast.jepsen.wire;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import org.apache.jute.BinaryInputArchive;
+import org.apache.jute.BinaryOutputArchive;
+import org.apache.jute.Record;
+import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.ZooDefs.OpCode;
+import org.apache.zookeeper.proto.AuthPacket;
+import org.apache.zookeeper.proto.ConnectRequest;
+import org.apache.zookeeper.proto.ConnectResponse;
+import org.apache.zookeeper.proto.ReplyHeader;
+import org.apache.zookeeper.proto.RequestHeader;
+
+/** A line to the ZooKeeper port, with one session. An answer is a reply with its header. A missing node is no error. */
+public final class KeeperLine extends PipelinedLine {
+    private static final int NOTIFICATION_XID = -1;
+    private static final int PING_XID = -2;
+    private static final int AUTH_XID = -4;
+
+    /** Renews the session. */
+    public static final WireRequest PING = frame(new RequestHeader(PING_XID, OpCode.ping));
+
+    private volatile ConnectResponse session;
+
+    // Only for the thread that reads.
+    private boolean hasSession;
+
+    /** Prepares a line with a new session. */
+    public KeeperLine(Traffic traffic, Duration sessionTimeout) {
+        this(traffic, new ConnectResponse(0, (int) sessionTimeout.toMillis(), 0, new byte[16], false));
+    }
+
+    private KeeperLine(Traffic traffic, ConnectResponse session) {
+        super(traffic);
+        this.session = session;
+    }
+
+    /** {@return a line that resumes the session of this one, or starts a new one if that has expired} */
+    public KeeperLine successor(Traffic traffic) {
+        return new KeeperLine(traffic, session);
+    }
+
+    /** {@return a request; all have the same xid, because replies arrive in order} */
+    public static WireRequest request(int opCode, Record body) {
+        return frame(new RequestHeader(1, opCode), body);
+    }
+
+    /** {@return the request that ends the session} */
+    public static WireRequest closeSession() {
+        return frame(new RequestHeader(1, OpCode.closeSession));
+    }
+
+    /** {@return whether a reply says that its node does not exist} */
+    public static boolean isMissing(ByteString reply) throws IOException {
+        return header(reply).getErr() == Code.NONODE.intValue();
+    }
+
+    private static WireRequest frame(Record... records) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try {
+            for (Record record : records) {
+                record.serialize(BinaryOutputArchive.getArchive(bytes), "record");
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return WireRequest.of(ByteString.copyFrom(ByteBuffer.allocate(Integer.BYTES + bytes.size())
+                .putInt(bytes.size())
+                .put(bytes.toByteArray())
+                .array()));
+    }
+
+    private static ReplyHeader header(ByteString reply) throws IOException {
+        ReplyHeader header = new ReplyHeader();
+        header.deserialize(BinaryInputArchive.getArchive(reply.newInput()), "header");
+        return header;
+    }
+
+    @Override
+    void greet(Duration timeout) throws IOException {
+        ConnectResponse known = session;
+        var unused = call(
+                frame(new ConnectRequest(0, 0, known.getTimeOut(), known.getSessionId(), known.getPasswd(), false)),
+                timeout);
+        unused = call(
+                frame(
+                        new RequestHeader(AUTH_XID, OpCode.auth),
+                        new AuthPacket(0, "digest", ("default:" + HarnessToken.VALUE).getBytes(UTF_8))),
+                timeout);
+    }
+
+    @Override
+    void read(DataInputStream input) throws IOException {
+        ByteString frame = beginning(input, input.readInt());
+        if (hasSession) {
+            ReplyHeader header = header(frame);
+            if (header.getXid() != NOTIFICATION_XID) {
+                answer(header.getErr() != 0 && header.getErr() != Code.NONODE.intValue(), frame);
+            }
+            return;
+        }
+        ConnectResponse reply = new ConnectResponse();
+        reply.deserialize(BinaryInputArchive.getArchive(frame.newInput()), "connect");
+        hasSession = reply.getTimeOut() > 0;
+        session = hasSession ? reply : new ConnectResponse(0, session.getTimeOut(), 0, new byte[16], false);
+        answer(!hasSession, ByteString.copyFromUtf8("the session has expired"));
+    }
+}
