@@ -89,7 +89,7 @@ final class DriverContext implements AutoCloseable {
     /** Closes all lines. New ones can be opened afterwards. */
     @Override
     public void close() {
-        for (PipelinedLine line : lines) {
+        for (PipelinedLine line : List.copyOf(lines)) {
             line.close();
             lines.remove(line);
         }

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("faults")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NoisyNeighbourIT {
-    private static final double SCALE = 0.05;
+    private static final double SCALE = 0.02;
     private static final Duration TTL = Duration.ofSeconds(40);
 
     private final long seed = Long.getLong("holdfast.seed", 1);

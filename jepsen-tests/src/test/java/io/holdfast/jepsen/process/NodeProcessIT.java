@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -97,6 +98,9 @@ class NodeProcessIT {
 
     private NodeProcess node(String script) {
         return new NodeProcess(
-                Site.plain(new NodeAddress("n1", "127.0.0.1", 1, 2, Map.of())), folder, List.of("sh", "-c", script));
+                Site.plain(new NodeAddress("n1", "127.0.0.1", 1, 2, Map.of())),
+                Optional.empty(),
+                folder,
+                List.of("sh", "-c", script));
     }
 }
