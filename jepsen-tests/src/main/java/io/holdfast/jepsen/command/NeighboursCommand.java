@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -163,7 +164,7 @@ final class NeighboursCommand implements Callable<ExitCode> {
                 factors,
                 Arrays.stream(Factor.values()).map(Factor::title).toList());
         requireAmong("--at", place == null ? List.of() : List.of(place), List.of("leader", "follower"));
-        if (ttlSeconds < 4 || ttlSeconds > 40 || !(scale >= 0 && scale <= 10)) {
+        if (ttlSeconds < 4 || ttlSeconds > NeighbourRound.MAX_TTL_SECONDS || !(scale >= 0 && scale <= 10)) {
             throw usage("--ttl must be 4 to 40, and --scale 0 to 10");
         }
         List<Noise> plan = Noise.all(new Random(seed), scale).stream()
@@ -204,12 +205,13 @@ final class NeighboursCommand implements Callable<ExitCode> {
     private static void print(Result result, long began) {
         Printer.result(String.format(
                 Locale.ROOT,
-                "%4d s  %-6s  %s%n    pause %s (%s), heap %d MiB; %s",
+                "%4d s  %-6s  %s%n    pause %s (%s), renewal %s, heap %d MiB; %s",
                 Duration.ofNanos(System.nanoTime() - began).toSeconds(),
                 result.violations().isEmpty() ? "ok" : "BROKEN",
                 result.noise(),
                 seconds(result.longestPause()),
                 result.victim(),
+                seconds(result.longestRenewal()),
                 result.peakHeapMib(),
                 result.effect().isEmpty() ? "the neighbour got NO ANSWER" : result.effect()));
         List<String> violations = result.violations();
@@ -220,8 +222,8 @@ final class NeighboursCommand implements Callable<ExitCode> {
     }
 
     private static void printTable(List<Result> results) {
-        Printer.result("\n| port | rounds | broken | worst neighbour | longest pause | peak heap |");
-        Printer.result("|---".repeat(6) + "|");
+        Printer.result("\n| port | rounds | broken | worst neighbour | longest pause | longest renewal | peak heap |");
+        Printer.result("|---".repeat(7) + "|");
         results.stream()
                 .collect(Collectors.groupingBy(it -> it.noise().port(), TreeMap::new, Collectors.toList()))
                 .forEach((port, rounds) -> {
@@ -231,19 +233,21 @@ final class NeighboursCommand implements Callable<ExitCode> {
                                     .thenComparing(Result::longestPause));
                     Printer.result(String.format(
                             Locale.ROOT,
-                            "| %s | %d | %d | %s | %s | %d MiB |",
+                            "| %s | %d | %d | %s | %s | %s | %d MiB |",
                             port.title(),
                             rounds.size(),
                             rounds.stream()
                                     .filter(it -> !it.violations().isEmpty())
                                     .count(),
                             worst.noise().description(),
-                            seconds(rounds.stream()
-                                    .map(Result::longestPause)
-                                    .max(Duration::compareTo)
-                                    .orElseThrow()),
+                            longest(rounds, Result::longestPause),
+                            longest(rounds, Result::longestRenewal),
                             rounds.stream().mapToInt(Result::peakHeapMib).max().orElseThrow()));
                 });
+    }
+
+    private static String longest(List<Result> rounds, Function<Result, Duration> time) {
+        return seconds(rounds.stream().map(time).max(Duration::compareTo).orElseThrow());
     }
 
     private static String seconds(Duration duration) {

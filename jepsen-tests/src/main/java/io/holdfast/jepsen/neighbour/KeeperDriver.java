@@ -63,6 +63,9 @@ final class KeeperDriver implements PortDriver {
     /** Only a quiet client has it. */
     private @Nullable KeeperLine previous;
 
+    /** The session of this line has the lock. A node closes the line when the session ends, so pings are enough. */
+    private @Nullable PipelinedLine confirmed;
+
     KeeperDriver(DriverContext context) {
         this.context = context;
     }
@@ -105,10 +108,15 @@ final class KeeperDriver implements PortDriver {
 
     @Override
     public boolean renew(PipelinedLine line, String name, Duration ttl) throws IOException {
-        line.send(List.of(KeeperLine.PING));
-        WireRequest exists = request(OpCode.exists, new ExistsRequest(quietPath(name), false));
-        line.awaitAnswers(context.timeout());
-        return !KeeperLine.isMissing(line.call(exists, context.timeout()));
+        var unused = line.call(KeeperLine.PING, context.timeout());
+        if (line != confirmed) {
+            WireRequest exists = request(OpCode.exists, new ExistsRequest(quietPath(name), false));
+            if (KeeperLine.isMissing(line.call(exists, context.timeout()))) {
+                return false;
+            }
+            confirmed = line;
+        }
+        return true;
     }
 
     @Override

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * One neighbour beside quiet clients at each port of the leader and of a follower. No node may end, each quiet client
- * must be served within its TTL, and a node with a port that does not serve must not be ready. Used by one thread.
+ * must be served in time, and a node with a port that does not serve must not be ready. Used by one thread.
  */
 public final class NeighbourRound {
     /** Nodes know after five seconds that they do not serve. This is the time beyond the TTL that they get for it. */
@@ -23,6 +23,12 @@ public final class NeighbourRound {
 
     /** For the script of a neighbour that the node slows down, and for the start of the quiet clients. */
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
+
+    /** An acquire has no priority over the neighbour, unlike a renewal, so it may take several TTLs. */
+    private static final int MAX_WAIT_TTLS = 3;
+
+    /** The longest session that the ZooKeeper port grants. */
+    public static final int MAX_TTL_SECONDS = 40;
 
     private static final Duration POLL = Duration.ofMillis(50);
 
@@ -42,6 +48,7 @@ public final class NeighbourRound {
      * @param noise what the neighbour did
      * @param longestPause the longest time that a quiet client needed for a renewal, or to acquire and release a lock
      * @param victim that client
+     * @param longestRenewal the longest time that a quiet client needed for a renewal
      * @param peakHeapMib the most heap of a node after a garbage collection; 0 if unknown
      * @param effect what the nodes did for the neighbour; empty if they sent it nothing
      * @param violations the broken rules
@@ -51,6 +58,7 @@ public final class NeighbourRound {
             Noise noise,
             Duration longestPause,
             String victim,
+            Duration longestRenewal,
             int peakHeapMib,
             String effect,
             List<String> violations,
@@ -79,10 +87,11 @@ public final class NeighbourRound {
         NodeProcess follower = others.isEmpty() ? leader : others.get(random.nextInt(others.size()));
         String id = Integer.toHexString(random.nextInt());
         List<NodeProcess> used = Stream.of(leader, follower).distinct().toList();
+        Duration maxWait = Duration.ofSeconds(Math.min(MAX_WAIT_TTLS * ttl.toSeconds(), MAX_TTL_SECONDS));
         for (NodeProcess node : used) {
             for (ClientPort port : ClientPort.values()) {
                 quiet.add(new QuietClient(port, node, true, ttl, "quiet-" + id));
-                quiet.add(new QuietClient(port, node, false, ttl, "quiet-" + id));
+                quiet.add(new QuietClient(port, node, false, maxWait, "quiet-" + id));
             }
         }
         // The first requests to a new node load classes. No neighbour causes that delay.
@@ -117,6 +126,11 @@ public final class NeighbourRound {
                 .max(Comparator.comparing(QuietClient::longestPause))
                 .orElseThrow();
         Duration pause = victim.longestPause();
+        Duration renewal = quiet.stream()
+                .filter(QuietClient::isHolder)
+                .map(QuietClient::longestPause)
+                .max(Duration::compareTo)
+                .orElseThrow();
         List<String> violations = new ArrayList<>();
         if (crashes() > earlierCrashes) {
             cluster.nodes().stream()
@@ -131,6 +145,7 @@ public final class NeighbourRound {
                 noise,
                 pause,
                 victim.toString(),
+                renewal,
                 heaps.stream().mapToInt(HeapLog::peakMib).max().orElse(0),
                 effect + (elections > 0 ? ", " + elections + " elections" : ""),
                 List.copyOf(violations),
@@ -148,9 +163,8 @@ public final class NeighbourRound {
 
     /** {@return whether a node has ended, or a client has waited so long that readiness was checked, too} */
     private boolean isDecided() {
-        Duration enough = grace.plusSeconds(1);
         return crashes() > earlierCrashes
-                || quiet.stream().anyMatch(client -> client.longestPause().compareTo(enough) > 0);
+                || quiet.stream().anyMatch(client -> client.wasLateBy(READY_MARGIN.plusSeconds(1)));
     }
 
     private void await(Duration timeout, BooleanSupplier condition) {

@@ -102,6 +102,14 @@ final class QuietClient {
         return Duration.ofNanos(Math.max(longestPauseNanos, presentPause().toNanos()));
     }
 
+    boolean wasLateBy(Duration margin) {
+        return longestPause().compareTo(ttl.plus(margin)) > 0;
+    }
+
+    boolean isHolder() {
+        return isHolder;
+    }
+
     boolean isHolderAt(NodeProcess other) {
         return isHolder && node == other;
     }
@@ -117,7 +125,7 @@ final class QuietClient {
         if (hasLostLock) {
             return Optional.of(this + " lost its lock");
         }
-        return longestPause().compareTo(ttl) > 0
+        return wasLateBy(Duration.ZERO)
                 ? Optional.of(this + (isHolder ? " could not renew its lock" : " got no lock") + " for "
                         + longestPause().toSeconds() + " s (" + lastError + ")")
                 : Optional.empty();

@@ -100,7 +100,11 @@ public abstract class PipelinedLine implements AutoCloseable {
                     CONNECT_MILLIS);
             output = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
             InputStream input = socket.getInputStream();
-            var unused = Thread.startVirtualThread(() -> readAll(input));
+            // Virtual threads take no turns, so those of a load would delay the answers for a quiet client.
+            Thread.Builder reader = Thread.currentThread().isVirtual()
+                    ? Thread.ofVirtual()
+                    : Thread.ofPlatform().daemon();
+            var unused = reader.start(() -> readAll(input));
             greet(timeout);
         } catch (IOException e) {
             close();
