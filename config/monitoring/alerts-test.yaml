@@ -126,6 +126,19 @@ tests:
       - <<: *firing
         exp_samples:
           - { labels: '{alertname="HoldfastStoreFull", cluster="a", severity="critical"}', value: 1 }
+  - name: a principal of a has nearly used its share
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_store_data_ratio{job="holdfast", cluster="a", instance="a1"}', values: 0.62x30 }
+      - { series: 'holdfast_store_data_ratio{job="holdfast", cluster="b", instance="b1"}', values: 0.89x30 }
+      - { series: 'holdfast_store_principal_ratio{job="holdfast", cluster="a", instance="a1"}', values: 0.92x30 }
+      - { series: 'holdfast_store_principal_ratio{job="holdfast", cluster="b", instance="b1"}', values: 0.88x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastShareFull", cluster="a", severity="warning"}', value: 1 }
   - name: a certificate of a expires in 13 days, one of b in 15
     interval: 1m
     input_series:

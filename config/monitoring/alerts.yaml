@@ -41,6 +41,13 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "New locks will soon be refused: release locks, or raise the heaps and store-mib" }
+      - alert: HoldfastShareFull
+        expr: >-
+          max by (cluster) (holdfast_store_data_ratio{job="holdfast"}) > 0.9
+          or max by (cluster) (holdfast_store_principal_ratio{job="holdfast"}) > 0.9
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "New data, or the locks of one principal, will soon be refused: see holdfast cluster limits" }
       - alert: HoldfastCertificateExpires
         expr: holdfast_certificate_expiry_timestamp_seconds{job="holdfast"} - time() < 14 * 86400
         for: 10m

@@ -93,7 +93,7 @@ const REMEDIES = {
   DISK_SLOW: 'Find out what else uses its disk, or replace the disk.',
   SNAPSHOT_FAILED: 'Free space on its disk; its log explains more.',
   HEAP_TOO_SMALL: 'Give it a larger heap, or lower the limit store-mib.',
-  STORE_FULL: 'Release locks, or raise the heaps and then the limit store-mib.',
+  STORE_FULL: 'Release locks or delete keys, or raise that limit. A higher store-mib can need larger heaps.',
   PORT_STALLED: 'If it lasts, save a thread dump of the node and restart it.',
   LOCK_CONFLICT: 'Stop one of the two clients of each lock that its log names.',
   CERTIFICATE_EXPIRES: 'Replace the certificate.',

@@ -115,8 +115,11 @@ final class Acquires {
         }
         List<RequestIdentity> before = hold != null ? hold.requests : waiterOf(context).requests;
         List<RequestIdentity> requests = RequestHistory.add(before, acquire.request(), context.session());
-        Optional<Outcome> refusal =
-                history.refusalOfRequests(before, requests, "open acquires of one session for one lock");
+        Optional<Outcome> refusal = history.refusalOfRequests(
+                LeaseTable.principalOf(context.session(), ""),
+                before,
+                requests,
+                "open acquires of one session for one lock");
         if (refusal.isPresent()) {
             return refusal.get();
         }

@@ -101,16 +101,16 @@ final class GrantOperations {
         }
         Bytes bytes =
                 Objects.requireNonNull(state.keyspaces.get(key.keyspace())).valueOf(name, key.owner());
-        String value = bytes.length() > Bounds.MAX_VALUE_BYTES || !hasRoomFor(bytes, terms)
+        String value = bytes.length() > Bounds.MAX_VALUE_BYTES || !hasRoomFor(lease, bytes, terms)
                 ? ""
                 : bytes.toText().filter(it -> Bounds.value(it).isEmpty()).orElse("");
         return value.equals(terms.value()) ? terms : terms.withValue(value);
     }
 
     /** A grant cannot be refused, so a full store leaves the value out (invariant I8). */
-    private boolean hasRoomFor(Bytes value, HoldTerms before) {
+    private boolean hasRoomFor(LeaseState lease, Bytes value, HoldTerms before) {
         long growth = 2L * value.length() - 2L * before.value().length();
-        return growth <= 0 || state.refusalOfBytes(growth).isEmpty();
+        return growth <= 0 || state.refusalOfBytes(lease.principal(), growth).isEmpty();
     }
 
     private void leaderChanged(Lock lock) {

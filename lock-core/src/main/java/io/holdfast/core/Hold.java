@@ -133,6 +133,11 @@ final class Hold implements SnapshotRecord, Holders {
     }
 
     @Override
+    public String principal() {
+        return lease.principal();
+    }
+
+    @Override
     public int bytes() {
         int ofNotice = notice == null ? 0 : HeapSizes.DEADLINE + HeapSizes.of(notice.reason) + HeapSizes.of(notice.by);
         return HeapSizes.HOLD

@@ -3,6 +3,7 @@ package io.holdfast.core;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues;
+import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
@@ -86,6 +87,16 @@ final class KeyspaceHolds implements KeyspaceLocks {
     @Override
     public long freeBytesWithReserve() {
         return state.freeKeyspaceBytes(State.RESERVE_BYTES / 2); // the other half stays for sessions
+    }
+
+    @Override
+    public StoreShare share(String principal) {
+        return state.share(principal);
+    }
+
+    @Override
+    public void countBytes(String principal, long growth) {
+        state.bytesByPrincipal.add(principal, StoreShare.KEYSPACE_COPIES * growth);
     }
 
     @Override

@@ -93,7 +93,7 @@ abstract sealed class LeaseState extends Expirable {
     }
 
     /** The principal for whose limits this lease and its locks count; empty if there is none. */
-    final String principal() {
+    public final String principal() {
         return principal;
     }
 

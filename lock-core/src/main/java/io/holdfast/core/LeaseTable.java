@@ -57,8 +57,8 @@ final class LeaseTable {
         if (tooManyLeases.isPresent() || state.featureLevel() < 2) {
             return tooManyLeases;
         }
-        int inNamespace = state.sessionsByNamespace.of(open.namespace());
-        int ofPrincipal = state.sessionsByPrincipal.of(open.principal());
+        long inNamespace = state.sessionsByNamespace.of(open.namespace());
+        long ofPrincipal = state.sessionsByPrincipal.of(open.principal());
         return state.refusalOver(Limit.SESSIONS, state.sessions.size() + 1)
                 .or(() -> state.refusalOver(Limit.SESSIONS_PER_NAMESPACE, inNamespace + 1))
                 .or(() -> open.principal().isEmpty()
@@ -66,6 +66,7 @@ final class LeaseTable {
                         : state.refusalOver(Limit.SESSIONS_PER_PRINCIPAL, ofPrincipal + 1))
                 .or(() -> state.refusalOver(Limit.METADATA_BYTES, Bounds.utf8Length(open.metadata())))
                 .or(() -> state.refusalOfBytes(
+                        open.principal(),
                         HeapSizes.SESSION + HeapSizes.of(open.label()) + HeapSizes.of(open.metadata())));
     }
 

@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The replicated lock table: executes log entries and answers queries about locks and sessions. All rules about locks
@@ -262,7 +263,17 @@ public final class LockTable {
 
     /** {@return the limits that operators can change, with the current use of each} */
     public List<LimitView> limits() {
-        return state.limitViews();
+        return Stream.of(Limit.values()).map(state::view).toList();
+    }
+
+    /**
+     * Returns one limit with its current use.
+     *
+     * @param limit the limit
+     * @return its value and use. For a limit of namespaces or principals, this reads the counts of all of them
+     */
+    public LimitView limit(Limit limit) {
+        return state.view(limit);
     }
 
     /** {@return the heap that sessions, locks, waiters and keyspaces need, as it counts for {@link Limit#STORE_MIB}} */
@@ -561,6 +572,11 @@ public final class LockTable {
      */
     public int historyChangeCount() {
         return state.historyChangeCount();
+    }
+
+    /** {@return the bytes of the names of deleted locks and keys, which stay in the heap until {@link #takeChanges}} */
+    public long deletedBytes() {
+        return state.deletedBytes();
     }
 
     /**

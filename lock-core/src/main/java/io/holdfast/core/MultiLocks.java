@@ -117,8 +117,8 @@ final class MultiLocks {
         List<RequestIdentity> before =
                 isHeld ? Objects.requireNonNull(set).requests : Objects.requireNonNull(waiter).requests;
         List<RequestIdentity> requests = RequestHistory.add(before, all.request(), session);
-        Optional<Outcome> refusal =
-                history.refusalOfRequests(before, requests, "open acquires of one session for one set");
+        Optional<Outcome> refusal = history.refusalOfRequests(
+                session.principal(), before, requests, "open acquires of one session for one set");
         if (refusal.isPresent()) {
             return refusal.get();
         }

@@ -127,6 +127,11 @@ final class QueuedWaiter extends Expirable implements SnapshotRecord {
                 requested.subList(1, requested.size()));
     }
 
+    @Override
+    public String principal() {
+        return lease.principal();
+    }
+
     /** At least as much as the holds that it becomes, so that a grant never needs more memory. */
     @Override
     public int bytes() {

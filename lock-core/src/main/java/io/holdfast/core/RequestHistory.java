@@ -167,11 +167,12 @@ final class RequestHistory {
      *
      * @param what describes the list in the refusal
      */
-    Optional<Outcome> refusalOfRequests(List<RequestIdentity> before, List<RequestIdentity> after, String what) {
+    Optional<Outcome> refusalOfRequests(
+            String principal, List<RequestIdentity> before, List<RequestIdentity> after, String what) {
         if (after.size() > MAX_OPEN_REQUESTS) {
             return Optional.of(new Outcome.LimitReached(what, MAX_OPEN_REQUESTS));
         }
-        return after.size() > before.size() ? state.refusalIfReserveIsUsed() : Optional.empty();
+        return after.size() > before.size() ? state.refusalIfReserveIsUsed(principal) : Optional.empty();
     }
 
     /** Refuses a request whose later duplicates could not be recognized, or for whose answer there is no memory. */
@@ -190,7 +191,9 @@ final class RequestHistory {
         boolean isFurtherAnswer =
                 request instanceof RequestIdentity.Numbered && session != null && session.answers.size() > 0;
         Optional<Outcome> refusal = refusalOfUnrecognizable(request, session);
-        return refusal.isEmpty() && isFurtherAnswer && !endsHold ? state.refusalIfReserveIsUsed() : refusal;
+        return refusal.isEmpty() && isFurtherAnswer && !endsHold
+                ? state.refusalIfReserveIsUsed(LeaseTable.principalOf(session, ""))
+                : refusal;
     }
 
     private Optional<Outcome> refusalOfUnrecognizable(RequestIdentity request, LeaseState.@Nullable OfSession session) {

@@ -151,7 +151,7 @@ final class Requests {
             return history.finish(null, command.request(), FinishedRequest.Answer.NOT_HELD, notHeld);
         }
         // Without a grace period the hold ends at once, and no notice stays in memory.
-        Optional<Outcome> full = command.graceNanos() == 0 ? Optional.empty() : state.refusalIfReserveIsUsed();
+        Optional<Outcome> full = command.graceNanos() == 0 ? Optional.empty() : state.refusalIfReserveIsUsed("");
         if (full.isPresent()) {
             return full.get();
         }
@@ -265,7 +265,7 @@ final class Requests {
             return notHeld(proclaim, context);
         }
         int growth = HeapSizes.of(proclaim.value()) - HeapSizes.of(hold.terms.value());
-        Optional<Outcome> full = growth > 0 ? state.refusalOfBytes(growth) : Optional.empty();
+        Optional<Outcome> full = growth > 0 ? state.refusalOfBytes(hold.principal(), growth) : Optional.empty();
         if (full.isPresent()) {
             return full.get();
         }
@@ -359,7 +359,8 @@ final class Requests {
     /** The hold already has the requested mode. It keeps its token and answers this request too. */
     private Outcome keepMode(Command.Convert convert, CommandContext context, Hold hold) {
         List<RequestIdentity> requests = RequestHistory.add(hold.requests, convert.request(), context.session());
-        Optional<Outcome> refusal = history.refusalOfRequests(hold.requests, requests, "open requests of one hold");
+        Optional<Outcome> refusal =
+                history.refusalOfRequests(hold.principal(), hold.requests, requests, "open requests of one hold");
         if (refusal.isPresent()) {
             return refusal.get();
         }

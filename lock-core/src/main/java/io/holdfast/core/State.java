@@ -17,6 +17,8 @@ import io.holdfast.core.image.StoreImage;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.keyspace.PendingLockChanges;
+import io.holdfast.core.keyspace.StoreShare;
+import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.core.model.CountsByName;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FeatureLevel;
@@ -45,6 +47,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.function.LongToIntFunction;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -59,9 +62,6 @@ final class State {
 
     /** Existing sessions and holds can use this much beyond the memory limit, for answers, requests and notices. */
     static final long RESERVE_BYTES = 16L << MIB_SHIFT;
-
-    /** The data of a keyspace counts twice, because a snapshot copies its changed records. */
-    private static final int KEYSPACE_COPIES = 2;
 
     /** With the values that operators have set. */
     Limits limits;
@@ -80,6 +80,9 @@ final class State {
 
     final CountsByName sessionsByPrincipal = new CountsByName();
 
+    /** The part of {@link #bytes} that counts for each principal. */
+    final CountsByName bytesByPrincipal = new CountsByName();
+
     final SharedLabels labels = new SharedLabels();
     final DeadlineHeap deadlines = new DeadlineHeap();
     final ExpiringIdMap<RequestId, FinishedRequest> finished;
@@ -89,7 +92,7 @@ final class State {
      * Changed sessions, holds, waiters and lock-delays. Each change must be marked here. The histories track their own
      * changes.
      */
-    final DirtyRecords dirty = new DirtyRecords();
+    final DirtyRecords dirty = new DirtyRecords(bytesByPrincipal);
 
     /** The waiting requests. A request for a set of locks counts once. */
     int waiterCount;
@@ -149,7 +152,7 @@ final class State {
     }
 
     /** Refuses a count above a limit. */
-    Optional<Outcome> refusalOver(Limit limit, int count) {
+    Optional<Outcome> refusalOver(Limit limit, long count) {
         int max = limits.most(limit);
         return count <= max ? Optional.empty() : Optional.of(new Outcome.LimitReached(limit.words(), max));
     }
@@ -158,7 +161,7 @@ final class State {
     long bytes() {
         long bytes = dirty.bytes() + locksByNamespace.bytes() + sessionsByNamespace.bytes();
         for (HostedKeyspace keyspace : keyspaces.values()) {
-            bytes += KEYSPACE_COPIES * keyspace.bytes();
+            bytes += StoreShare.KEYSPACE_COPIES * keyspace.bytes();
         }
         return bytes;
     }
@@ -173,17 +176,31 @@ final class State {
     /** How much the keyspaces can still grow, if the store may exceed its limit by some bytes. */
     long freeKeyspaceBytes(long reserveBytes) {
         long free = freeBytes();
-        return free == Long.MAX_VALUE ? free : Math.max(0, free + reserveBytes) / KEYSPACE_COPIES;
+        return free == Long.MAX_VALUE ? free : Math.max(0, free + reserveBytes) / StoreShare.KEYSPACE_COPIES;
     }
 
-    /** Refuses new data of about this size if it would exceed the memory limit. Smaller data can still fit. */
-    Optional<Outcome> refusalOfBytes(long bytes) {
-        return bytes <= freeBytes() ? Optional.empty() : Optional.of(full());
+    /** What a principal, or a client without one, can still use. */
+    StoreShare share(String principal) {
+        return featureLevel < FeatureLevel.CLOSED_GATES
+                ? StoreShare.UNLIMITED
+                : new StoreShare(principal, limits, bytes(), bytesByPrincipal.of(principal));
     }
 
-    /** Refuses a small addition to an existing session or hold if the reserve above the memory limit is used up too. */
-    Optional<Outcome> refusalIfReserveIsUsed() {
-        return freeBytes() > -RESERVE_BYTES ? Optional.empty() : Optional.of(full());
+    /** Refuses about this size of a lock or session if it would exceed a memory limit. Smaller ones can still fit. */
+    Optional<Outcome> refusalOfBytes(String principal, long bytes) {
+        return bytes <= freeBytes() ? refusalOfShare(principal, Use.LOCK, bytes) : Optional.of(full());
+    }
+
+    /** Refuses a small addition to an existing session or hold if the reserve above a memory limit is used up too. */
+    Optional<Outcome> refusalIfReserveIsUsed(String principal) {
+        return freeBytes() > -RESERVE_BYTES ? refusalOfShare(principal, Use.HOLDER, 1) : Optional.of(full());
+    }
+
+    private Optional<Outcome> refusalOfShare(String principal, Use use, long bytes) {
+        Limit limit = Limit.STORE_PERCENT_PER_PRINCIPAL;
+        return principal.isEmpty() || bytes <= share(principal).freeForPrincipal(use)
+                ? Optional.empty()
+                : Optional.of(new Outcome.LimitReached(limit.words(), limits.most(limit)));
     }
 
     private Outcome full() {
@@ -194,7 +211,7 @@ final class State {
     Optional<Outcome> refusalOfMoreLocks(
             LeaseState.@Nullable OfSession session, String principal, List<RequestedLock> locks) {
         Optional<Outcome> tooMany = refusalOfLockCount(session, principal, locks.size());
-        return tooMany.or(() -> refusalOfBytes(HeapSizes.ofRequested(locks)));
+        return tooMany.or(() -> refusalOfBytes(principal, HeapSizes.ofRequested(locks)));
     }
 
     /**
@@ -211,28 +228,36 @@ final class State {
                 : refusalOver(Limit.LOCKS_PER_PRINCIPAL, locksByPrincipal.of(principal) + count);
     }
 
-    List<LimitView> limitViews() {
-        return Stream.of(Limit.values())
-                .map(limit -> switch (limit) {
-                    case LEASES -> view(limit, OptionalInt.of(leaseCount), Optional.empty());
-                    case SESSIONS -> view(limit, OptionalInt.of(sessions.size()), Optional.empty());
-                    case LOCKS -> view(limit, OptionalInt.of(locks.size()), Optional.empty());
-                    case STORE_MIB ->
-                        view(limit, OptionalInt.of((int) Math.ceilDiv(bytes(), 1L << MIB_SHIFT)), Optional.empty());
-                    case LOCKS_PER_NAMESPACE -> view(limit, locksByNamespace);
-                    case SESSIONS_PER_NAMESPACE -> view(limit, sessionsByNamespace);
-                    case LOCKS_PER_PRINCIPAL -> view(limit, locksByPrincipal);
-                    case SESSIONS_PER_PRINCIPAL -> view(limit, sessionsByPrincipal);
-                    case WAITERS_PER_LOCK, LOCKS_PER_SESSION, LOCKS_PER_SET, METADATA_BYTES ->
-                        view(limit, OptionalInt.empty(), Optional.empty());
-                })
-                .toList();
+    LimitView view(Limit limit) {
+        return switch (limit) {
+            case LEASES -> view(limit, leaseCount);
+            case SESSIONS -> view(limit, sessions.size());
+            case LOCKS -> view(limit, locks.size());
+            case STORE_MIB -> view(limit, (int) Math.ceilDiv(bytes(), 1L << MIB_SHIFT));
+            case STORE_PERCENT_FOR_DATA -> view(limit, percentOfStore(bytes()));
+            case STORE_PERCENT_PER_PRINCIPAL -> view(limit, bytesByPrincipal, this::percentOfStore);
+            case LOCKS_PER_NAMESPACE -> view(limit, locksByNamespace, Math::toIntExact);
+            case SESSIONS_PER_NAMESPACE -> view(limit, sessionsByNamespace, Math::toIntExact);
+            case LOCKS_PER_PRINCIPAL -> view(limit, locksByPrincipal, Math::toIntExact);
+            case SESSIONS_PER_PRINCIPAL -> view(limit, sessionsByPrincipal, Math::toIntExact);
+            case WAITERS_PER_LOCK, LOCKS_PER_SESSION, LOCKS_PER_SET, METADATA_BYTES ->
+                view(limit, OptionalInt.empty(), Optional.empty());
+        };
     }
 
-    private LimitView view(Limit limit, CountsByName counts) {
+    /** Rounds up. A store whose limit is 0 counts as one of 1 MiB. */
+    private int percentOfStore(long bytes) {
+        return (int) Math.ceilDiv(100 * bytes, (long) Math.max(1, limits.most(Limit.STORE_MIB)) << MIB_SHIFT);
+    }
+
+    private LimitView view(Limit limit, CountsByName counts, LongToIntFunction unit) {
         return counts.fullest()
-                .map(most -> view(limit, OptionalInt.of(most.getValue()), Optional.of(most.getKey())))
-                .orElse(view(limit, OptionalInt.of(0), Optional.empty()));
+                .map(most -> view(limit, OptionalInt.of(unit.applyAsInt(most.getValue())), Optional.of(most.getKey())))
+                .orElse(view(limit, 0));
+    }
+
+    private LimitView view(Limit limit, int used) {
+        return view(limit, OptionalInt.of(used), Optional.empty());
     }
 
     private LimitView view(Limit limit, OptionalInt used, Optional<String> fullest) {
@@ -305,7 +330,24 @@ final class State {
         if (featureLevel > before) {
             keyspaces.values().forEach(keyspace -> keyspace.onLevelRaised(before, level));
         }
+        if (before < FeatureLevel.CLOSED_GATES && featureLevel >= FeatureLevel.CLOSED_GATES) {
+            startShares();
+        }
         return featureLevel;
+    }
+
+    /**
+     * Starts the limits for data and principals above what the store uses: by half of that, or by half of the free room
+     * if that is less. Existing keys count for a principal once it enlarges them, so all of them could be its own.
+     */
+    private void startShares() {
+        int used = percentOfStore(bytes());
+        int least = Math.min(100, used + Math.ceilDiv(Math.min(used, Math.max(0, 100 - used)), 2));
+        for (Limit limit : List.of(Limit.STORE_PERCENT_FOR_DATA, Limit.STORE_PERCENT_PER_PRINCIPAL)) {
+            if (least > limits.most(limit)) {
+                setLimit(limit, least);
+            }
+        }
     }
 
     /** Marks the snapshot records that contain this lease. */
@@ -384,7 +426,7 @@ final class State {
                 added++;
                 Optional<String> namespace = name.namespace();
                 if (namespace.isPresent()) {
-                    int before = locksByNamespace.of(namespace.get());
+                    int before = (int) locksByNamespace.of(namespace.get());
                     fullest = Math.max(fullest, after.merge(namespace.get(), before + 1, (was, n) -> was + 1));
                 }
             }
@@ -463,6 +505,14 @@ final class State {
             ofKeyspaces += keyspace.changeCount();
         }
         return dirty.size() + historyChangeCount() + ofKeyspaces;
+    }
+
+    long deletedBytes() {
+        long bytes = dirty.deletedBytes();
+        for (HostedKeyspace keyspace : keyspaces.values()) {
+            bytes += keyspace.deletedBytes();
+        }
+        return bytes;
     }
 
     int historyChangeCount() {

@@ -42,8 +42,9 @@ final class ModelComparison {
     record Entry(Position position, List<Command> commands) {}
 
     /** The model knows nothing about memory. {@link #checkBytes} and {@link MemoryLimitTest} cover that limit. */
-    private static final List<Limit> LIMITS =
-            Stream.of(Limit.values()).filter(it -> it != Limit.STORE_MIB).toList();
+    private static final List<Limit> LIMITS = Stream.of(Limit.values())
+            .filter(it -> !it.name().startsWith("STORE_"))
+            .toList();
 
     private static final long MILLI = 1_000_000;
     private static final int[] LEVELS = {1, FeatureLevel.NEWEST, 2};

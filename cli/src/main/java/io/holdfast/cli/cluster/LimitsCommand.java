@@ -21,6 +21,8 @@ import picocli.CommandLine.Parameters;
             "",
             "A limit applies to the whole cluster at once. Lowering it refuses new entries and keeps those that exist. For limits per namespace or principal, USED shows the FULLEST one.",
             "",
+            "Keys that are no locks are refused when the store uses store-percent-for-data of store-mib, so that room remains for locks. One principal can use store-percent-per-principal of it. 100 switches a share off.",
+            "",
             "Examples:",
             "  holdfast cluster limits",
             "  holdfast cluster limits locks-per-namespace=50000"

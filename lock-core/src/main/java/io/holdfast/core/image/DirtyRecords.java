@@ -1,5 +1,6 @@
 package io.holdfast.core.image;
 
+import io.holdfast.core.model.CountsByName;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,11 +32,28 @@ public final class DirtyRecords {
         public int compareTo(Key other) {
             return ofImage.compareTo(other.ofImage);
         }
+
+        int nameLength() {
+            return switch (ofImage) {
+                case ImageKey.OfLock it -> it.name().value().length();
+                case ImageKey.OfHold it -> it.name().value().length();
+                case ImageKey.OfWaiter it -> it.name().value().length();
+                case ImageKey.OfDelay it -> it.name().value().length();
+                default -> 0;
+            };
+        }
     }
 
     private Map<Key, Mark> marks = new LinkedHashMap<>();
 
+    private final CountsByName bytesByPrincipal;
     private long bytes;
+    private long deletedBytes;
+
+    /** Creates an empty set, which also adds the size of each object to the account of its principal. */
+    public DirtyRecords(CountsByName bytesByPrincipal) {
+        this.bytesByPrincipal = bytesByPrincipal;
+    }
 
     /** {@return the sum of {@link SnapshotRecord#bytes} over all objects that exist, changed or not} */
     public long bytes() {
@@ -45,7 +63,17 @@ public final class DirtyRecords {
     /** Counts the present size of an object without marking it, as is right for an object from a snapshot. */
     public void count(SnapshotRecord entry) {
         int now = entry.bytes();
-        bytes += now - entry.exchangeCountedBytes(now);
+        add(entry, now - entry.exchangeCountedBytes(now));
+    }
+
+    private void add(SnapshotRecord entry, int growth) {
+        bytes += growth;
+        bytesByPrincipal.add(entry.principal(), growth);
+    }
+
+    /** {@return the length of the names that only the marks of removed objects keep in the heap} */
+    public long deletedBytes() {
+        return deletedBytes;
     }
 
     public int size() {
@@ -55,7 +83,10 @@ public final class DirtyRecords {
     public void added(SnapshotRecord entry) {
         count(entry);
         // An existing mark belongs to a saved record that was removed.
-        marks.compute(new Key(entry.key()), (key, gone) -> new Mark(entry, gone != null));
+        Key added = new Key(entry.key());
+        if (marks.compute(added, (key, gone) -> new Mark(entry, gone != null)).isSaved) {
+            deletedBytes -= added.nameLength();
+        }
     }
 
     /** Marks an object that exists. Must not be called for a removed one, which would come back. */
@@ -65,9 +96,12 @@ public final class DirtyRecords {
     }
 
     public void removed(SnapshotRecord entry) {
-        bytes -= entry.exchangeCountedBytes(0);
+        add(entry, -entry.exchangeCountedBytes(0));
         // Without a mark, the latest snapshot contains the record.
-        marks.compute(new Key(entry.key()), (key, mark) -> mark == null || mark.isSaved ? GONE : null);
+        Key removed = new Key(entry.key());
+        if (marks.compute(removed, (key, mark) -> mark == null || mark.isSaved ? GONE : null) != null) {
+            deletedBytes += removed.nameLength();
+        }
     }
 
     /** Moves all changes to the lists, in the order of their first marks, and marks them as saved. */
@@ -80,5 +114,6 @@ public final class DirtyRecords {
             }
         });
         marks = new LinkedHashMap<>();
+        deletedBytes = 0;
     }
 }

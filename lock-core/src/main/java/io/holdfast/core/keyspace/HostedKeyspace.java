@@ -152,6 +152,15 @@ public interface HostedKeyspace {
     int changeCount();
 
     /**
+     * {@return the bytes of the names of deleted records, which stay in the heap until {@link #takeChanges}} They
+     * differ between nodes, so they cannot count for {@link #bytes}. A node takes a snapshot when they grow (invariant
+     * I8).
+     */
+    default long deletedBytes() {
+        return 0;
+    }
+
+    /**
      * Returns the snapshot records that have changed since the last call, or since the keyspace was created or
      * restored.
      *

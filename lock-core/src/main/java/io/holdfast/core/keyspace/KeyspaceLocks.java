@@ -70,6 +70,22 @@ public interface KeyspaceLocks {
     /** {@return the same, including a reserve above the limit} Only renewals and releases may use the reserve. */
     long freeBytesWithReserve();
 
+    /**
+     * Returns what a client can still use of {@link #freeBytes}. A command asks before its first change.
+     *
+     * @param principal the principal of the client; empty if there is none
+     * @return its share
+     */
+    StoreShare share(String principal);
+
+    /**
+     * Records which part of {@link HostedKeyspace#bytes} counts for a principal, also while a snapshot is loaded.
+     *
+     * @param principal the {@link StoreShare#principal} that is stored with a key; can be empty
+     * @param growth the change, which can be negative
+     */
+    void countBytes(String principal, long growth);
+
     /** {@return a fencing token, greater than all earlier ones} */
     FencingToken nextToken();
 

@@ -5,12 +5,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Counts objects by the name of their namespace or principal. Objects without a name are not counted. */
+/** Counts objects or bytes by the name of their namespace or principal. Nothing is counted for an empty name. */
 public final class CountsByName {
-    private static final Comparator<Map.Entry<String, Integer>> FULLEST_FIRST =
-            Map.Entry.<String, Integer>comparingByValue().reversed().thenComparing(Map.Entry.comparingByKey());
+    private static final Comparator<Map.Entry<String, Long>> FULLEST_FIRST =
+            Map.Entry.<String, Long>comparingByValue().reversed().thenComparing(Map.Entry.comparingByKey());
 
-    private final Map<String, Integer> counts = new LinkedHashMap<>();
+    private final Map<String, Long> counts = new LinkedHashMap<>();
 
     private long bytes;
 
@@ -19,17 +19,25 @@ public final class CountsByName {
         return bytes;
     }
 
-    public int of(String name) {
-        return counts.getOrDefault(name, 0);
+    public long of(String name) {
+        return counts.getOrDefault(name, 0L);
     }
 
     public void add(String name) {
         add(name, 1);
     }
 
-    public void add(String name, int count) {
-        if (!name.isEmpty() && counts.merge(name, count, Integer::sum) == count) {
+    /** Adds to a count, or subtracts if the number is negative. */
+    public void add(String name, long count) {
+        if (name.isEmpty() || count == 0) {
+            return;
+        }
+        long after = counts.merge(name, count, Long::sum);
+        if (after == count) {
             bytes += HeapSizes.MAP_ENTRY + HeapSizes.of(name);
+        } else if (after == 0) {
+            counts.remove(name);
+            bytes -= HeapSizes.MAP_ENTRY + HeapSizes.of(name);
         }
     }
 
@@ -38,16 +46,13 @@ public final class CountsByName {
     }
 
     public void remove(String name, int count) {
-        if (!name.isEmpty()
-                && counts.computeIfPresent(name, (key, before) -> before == count ? null : before - count) == null) {
-            bytes -= HeapSizes.MAP_ENTRY + HeapSizes.of(name);
-        }
+        add(name, -count);
     }
 
     /** The name with the highest count; of several, the first in sorted order. Reads all names. */
-    public Optional<Map.Entry<String, Integer>> fullest() {
-        Map.Entry<String, Integer> most = null;
-        for (Map.Entry<String, Integer> entry : counts.entrySet()) {
+    public Optional<Map.Entry<String, Long>> fullest() {
+        Map.Entry<String, Long> most = null;
+        for (Map.Entry<String, Long> entry : counts.entrySet()) {
             if (most == null || FULLEST_FIRST.compare(entry, most) < 0) {
                 most = entry;
             }

@@ -1,5 +1,7 @@
 package io.holdfast.core.model;
 
+import java.util.Locale;
+
 /**
  * A limit that operators can change at runtime. Lowering a limit does not remove anything; only new objects are
  * refused.
@@ -35,7 +37,11 @@ public enum Limit {
      * Memory for all sessions, locks, waiters and keyspaces by {@link HeapSizes}, in MiB. The default fits the default
      * heap.
      */
-    STORE_MIB("MiB of memory for the store", 160, 1 << 20);
+    STORE_MIB("MiB of memory for the store", 160, 1 << 20),
+    /** The part of {@link #STORE_MIB} above which the store refuses data that is no lock, in percent. */
+    STORE_PERCENT_FOR_DATA("percent of store-mib for data (store-percent-for-data)", 75, 100),
+    /** The part of {@link #STORE_MIB} that the sessions, locks and data of one principal can use, in percent. */
+    STORE_PERCENT_PER_PRINCIPAL("percent of store-mib for one principal (store-percent-per-principal)", 50, 100);
 
     private final String words;
     private final int usual;
@@ -45,6 +51,11 @@ public enum Limit {
         this.words = words;
         this.usual = usual;
         this.highest = highest;
+    }
+
+    /** {@return the name that operators use} */
+    public String key() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /** {@return a description of what is limited} */
@@ -62,6 +73,7 @@ public enum Limit {
         return switch (this) {
             case SESSIONS_PER_PRINCIPAL, LOCKS_PER_PRINCIPAL -> FeatureLevel.PRINCIPALS;
             case STORE_MIB -> FeatureLevel.STORE_BYTES;
+            case STORE_PERCENT_FOR_DATA, STORE_PERCENT_PER_PRINCIPAL -> FeatureLevel.CLOSED_GATES;
             default -> 2;
         };
     }

@@ -322,7 +322,8 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
             view.used().ifPresent(limit::setUsed);
             String fullest = view.fullest().orElse("");
             switch (view.limit()) {
-                case SESSIONS_PER_PRINCIPAL, LOCKS_PER_PRINCIPAL -> limit.setFullestPrincipal(fullest);
+                case SESSIONS_PER_PRINCIPAL, LOCKS_PER_PRINCIPAL, STORE_PERCENT_PER_PRINCIPAL ->
+                    limit.setFullestPrincipal(fullest);
                 default -> limit.setFullestNamespace(fullest);
             }
         }

@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * timer's thread. Older versions cannot read the log after that, so a member that does not answer prevents the change.
  *
  * <p>If all heaps carry more than the default memory limit, the cluster starts with the limit that fits the smallest
- * one. A large cluster therefore keeps granting locks when an upgrade introduces the limit.
+ * one. The first limit also leaves room above what is stored, so a cluster keeps granting locks when an upgrade
+ * introduces the limit.
  */
 final class FeatureLevelRaiser {
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelRaiser.class);
@@ -72,6 +73,7 @@ final class FeatureLevelRaiser {
     }
 
     private void ask(int level, List<Cluster.Member> members) {
+        StoreMemory memory = store.readStale(StoreMemory::of).value();
         CompletableFuture<NodeSupport> lowest = CompletableFuture.completedFuture(own);
         for (Cluster.Member member : members) {
             if (!member.id().equals(nodeId)) {
@@ -83,15 +85,15 @@ final class FeatureLevelRaiser {
             if (failure == null
                     && known.level() > level
                     && cluster.view().members().equals(members)) {
-                raise(known);
+                raise(known, memory);
             }
         });
     }
 
-    private void raise(NodeSupport all) {
+    private void raise(NodeSupport all, StoreMemory memory) {
         int level = all.level();
-        int fitting = StoreMemory.limitFor(all.heapMib());
-        int storeMib = level >= FeatureLevel.STORE_BYTES && fitting > Limit.STORE_MIB.usual() ? fitting : 0;
+        int first = memory.firstLimit(all.heapMib());
+        int storeMib = level >= FeatureLevel.STORE_BYTES && first > Limit.STORE_MIB.usual() ? first : 0;
         var unused = store.submit(new Command.RaiseFeatureLevel(level, storeMib))
                 .whenComplete((answer, failure) -> {
                     if (failure == null) {

@@ -1,6 +1,7 @@
 package io.holdfast.server.node;
 
 import io.holdfast.core.LockTable;
+import io.holdfast.core.model.Limit;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.Identity;
@@ -240,6 +241,16 @@ public final class Node implements AutoCloseable {
                 "The limit store-mib, in bytes",
                 cluster,
                 it -> it.memory().limitBytes());
+        metrics.gauge(
+                "holdfast.store.data.ratio",
+                "The used part of the limit store-percent-for-data",
+                cluster,
+                it -> it.memory().usedPartOf(Limit.STORE_PERCENT_FOR_DATA));
+        metrics.gauge(
+                "holdfast.store.principal.ratio",
+                "The part of the limit store-percent-per-principal that the fullest principal uses",
+                cluster,
+                it -> it.memory().usedPartOf(Limit.STORE_PERCENT_PER_PRINCIPAL));
         metrics.gauge(
                 "holdfast.calls.bytes", "Memory of the requests and responses under way", door, GrpcDoor::callBytes);
         security.certificates()

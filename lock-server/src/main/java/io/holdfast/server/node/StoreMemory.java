@@ -3,6 +3,7 @@ package io.holdfast.server.node;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limit;
+import io.holdfast.core.view.LimitView;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.health.Trouble.Kind;
 import java.util.List;
@@ -15,9 +16,10 @@ import java.util.stream.Stream;
  * @param bytes what the store uses
  * @param limitMib the limit {@code store-mib}
  * @param isLimited whether the feature level of the cluster has that limit
+ * @param shares the limits for data and principals; empty if the feature level lacks them
  */
-record StoreMemory(long bytes, int limitMib, boolean isLimited) {
-    static final StoreMemory EMPTY = new StoreMemory(0, Limit.STORE_MIB.usual(), false);
+record StoreMemory(long bytes, int limitMib, boolean isLimited, List<LimitView> shares) {
+    static final StoreMemory EMPTY = new StoreMemory(0, Limit.STORE_MIB.usual(), false, List.of());
 
     private static final int MIB_SHIFT = 20;
 
@@ -30,7 +32,11 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited) {
     private static final int NEARLY_FULL_PERCENT = 90;
 
     static StoreMemory of(LockTable table) {
-        return new StoreMemory(table.bytes(), table.storeMib(), table.featureLevel() >= FeatureLevel.STORE_BYTES);
+        List<LimitView> shares = table.featureLevel() < FeatureLevel.CLOSED_GATES
+                ? List.of()
+                : List.of(table.limit(Limit.STORE_PERCENT_FOR_DATA), table.limit(Limit.STORE_PERCENT_PER_PRINCIPAL));
+        return new StoreMemory(
+                table.bytes(), table.storeMib(), table.featureLevel() >= FeatureLevel.STORE_BYTES, shares);
     }
 
     /** {@return the maximum heap of this process} */
@@ -43,6 +49,19 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited) {
         return Math.clamp((heapMib - BASE_MIB) / HEAP_PER_MIB, 0, Limit.STORE_MIB.highest());
     }
 
+    /** {@return the limit with which a cluster starts: what its heaps carry, or a quarter more than it stores} */
+    int firstLimit(long heapMib) {
+        return Math.clamp(usedMib() + Math.ceilDiv(usedMib(), 4), limitFor(heapMib), Limit.STORE_MIB.highest());
+    }
+
+    /** {@return the used part of a limit in {@link #shares}, where 1 means that it is reached} */
+    double usedPartOf(Limit limit) {
+        return shares.stream()
+                .filter(it -> it.limit() == limit)
+                .mapToDouble(it -> (double) it.used().orElse(0) / Math.max(1, it.most()))
+                .sum();
+    }
+
     long limitBytes() {
         return (long) limitMib << MIB_SHIFT;
     }
@@ -53,8 +72,8 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited) {
 
     /** {@return the problems of a node with this store and this heap} */
     List<Trouble> troubles(long heapMib) {
-        return Stream.concat(heapTooSmall(heapMib).stream(), nearlyFull().stream())
-                .toList();
+        Stream<Trouble> full = nearlyFull().map(Stream::of).orElseGet(this::nearlyFullShares);
+        return Stream.concat(heapTooSmall(heapMib).stream(), full).toList();
     }
 
     Optional<Trouble> heapTooSmall(long heapMib) {
@@ -70,6 +89,18 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited) {
                         + (isData ? "the " + usedMib() + " MiB in the store" : "the limit store-mib of " + limitMib)
                         + ": start the node with HOLDFAST_SERVER_OPTS=-Xmx" + neededMib + "m"
                         + (isData ? "" : ", or lower the limit")));
+    }
+
+    private Stream<Trouble> nearlyFullShares() {
+        return shares.stream()
+                .filter(it -> 100 * it.used().orElse(0) > NEARLY_FULL_PERCENT * it.most())
+                .map(it -> new Trouble(
+                        Kind.STORE_FULL,
+                        it.fullest().map(name -> "the principal " + name).orElse("the store") + " uses "
+                                + it.used().orElse(0) + " % of store-mib, and "
+                                + (it.fullest().isPresent() ? "its new locks and keys" : "new keys that are no locks")
+                                + " are refused at " + it.most() + " %: delete keys, or raise the limit "
+                                + it.limit().key() + " or store-mib"));
     }
 
     private Optional<Trouble> nearlyFull() {

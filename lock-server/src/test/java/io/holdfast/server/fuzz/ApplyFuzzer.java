@@ -108,6 +108,9 @@ final class ApplyFuzzer {
                 if (!restored.digest().equals(digest)) {
                     fail("the snapshot has another state");
                 }
+                if (!restored.limits().equals(table.limits())) {
+                    fail("the snapshot has another use of the limits");
+                }
                 table.locks("", "", 1_000, 0)
                         .forEach(lock -> lock.holders().forEach(hold -> holders.add(hold.label())));
             }

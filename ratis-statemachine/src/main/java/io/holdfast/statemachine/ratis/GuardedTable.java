@@ -94,7 +94,7 @@ final class GuardedTable {
             RaftTrace.applied(position, entry.leaseTimeNanos(), applied);
             listener.onApplied(entry, applied, table);
             int history = table.historyChangeCount();
-            return new ChangeCounts(table.changeCount() - history, history);
+            return new ChangeCounts(table.changeCount() - history, history, table.deletedBytes());
         } finally {
             lock.unlock();
         }

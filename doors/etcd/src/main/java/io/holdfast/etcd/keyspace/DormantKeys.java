@@ -3,6 +3,7 @@ package io.holdfast.etcd.keyspace;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
+import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.model.LockName;
 import io.holdfast.etcd.v1.StoredKeyValue;
 import io.holdfast.etcd.v1.StoredKeyValue.Role;
@@ -21,7 +22,7 @@ import java.util.List;
 final class DormantKeys {
     private static final int MAX_KEYS_PER_RENEWAL = 64;
 
-    /** Renewals leave this much of the store to new locks. */
+    /** Renewals leave this much of the store below the limit for data. */
     private static final long MIN_FREE_BYTES = 4 << 20;
 
     /** Keys stay marked until they are granted, so some of the marked ones are no longer in conflict. */
@@ -70,7 +71,7 @@ final class DormantKeys {
 
     /** {@return the dormant keys of a lease that its renewal converts} */
     List<String> ofRenewal(long lease, Budget budget) {
-        if (state.dormantLocks().isEmpty() || locks.freeBytes() < MIN_FREE_BYTES) {
+        if (state.dormantLocks().isEmpty() || locks.share("").keyspaceBytes(StoreShare.Use.DATA) < MIN_FREE_BYTES) {
             return List.of();
         }
         List<String> keys = state.keysOf(lease).stream()

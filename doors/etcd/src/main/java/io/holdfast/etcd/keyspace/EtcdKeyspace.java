@@ -11,6 +11,8 @@ import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.keyspace.OverBudgetException;
+import io.holdfast.core.keyspace.StoreShare;
+import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
@@ -58,7 +60,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
 
         @Override
         public Loader loader(KeyspaceLocks locks) {
-            EtcdState state = new EtcdState();
+            EtcdState state = new EtcdState(locks::countBytes);
             return new Loader() {
                 @Override
                 public void add(String id, String content) {
@@ -105,8 +107,9 @@ public final class EtcdKeyspace implements HostedKeyspace {
             budget.chargeMemory(16L * encoded.length());
             EtcdCommand command = EtcdCommand.parseFrom(encoded.toArray());
             KeyPermissions sender = new KeyPermissions(command, budget);
-            EtcdReply reply =
-                    commit(command, new EtcdRequest(state, writes, sender, budget, leaseTimeNanos, locks.restores()));
+            StoreShare share = locks.share(sender.principal());
+            EtcdReply reply = commit(
+                    command, new EtcdRequest(state, writes, sender, budget, leaseTimeNanos, locks.restores(), share));
             return new Outcome.KeyspaceReply(Bytes.of(reply.toByteArray()));
         } catch (EtcdError.Thrown e) {
             error = e.error();
@@ -126,11 +129,19 @@ public final class EtcdKeyspace implements HostedKeyspace {
 
     private EtcdReply commit(EtcdCommand command, EtcdRequest request) {
         long bytesBefore = state.bytes();
+        long dataBefore = state.dataBytes();
+        int leasesBefore = state.leaseCount();
         long freeBytes = locks.freeBytes();
         MessageLite response = run(command, request);
         if (state.bytes() - bytesBefore > freeBytes) {
             throw EtcdError.NO_SPACE.exception();
         }
+        Use use =
+                state.dataBytes() > dataBefore ? Use.DATA : state.leaseCount() > leasesBefore ? Use.FOR_LOCK : Use.LOCK;
+        request.share().refusal(use, state.bytes() - bytesBefore).ifPresent(limit -> {
+            throw EtcdError.own(EtcdCode.RESOURCE_EXHAUSTED, "limit reached: " + limit)
+                    .exception();
+        });
         // Clients take this for the create revision of their key. Gates that the commit deletes get a later one.
         long revision = request.writes().currentRevision();
         List<String> renewed = command.hasKeepAlive() && lockKeys.isClosed()
@@ -346,6 +357,11 @@ public final class EtcdKeyspace implements HostedKeyspace {
     @Override
     public int changeCount() {
         return state.changeCount();
+    }
+
+    @Override
+    public long deletedBytes() {
+        return state.deletedBytes();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.holdfast.etcd.keyspace;
 
 import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.etcd.v1.LeaseRecord;
 import io.holdfast.etcd.v1.StoredKeyValue;
 import org.jspecify.annotations.Nullable;
@@ -14,9 +15,16 @@ import org.jspecify.annotations.Nullable;
  * @param budget must be charged before the work
  * @param nowNanos the lease time
  * @param restores how often the store was restored from a backup
+ * @param share what the sender could still use of the store before the command
  */
 record EtcdRequest(
-        EtcdState state, KeyWrites writes, KeyPermissions sender, Budget budget, long nowNanos, int restores) {
+        EtcdState state,
+        KeyWrites writes,
+        KeyPermissions sender,
+        Budget budget,
+        long nowNanos,
+        int restores,
+        StoreShare share) {
     /** The work of changing a key, including its event and its request in the lock table. */
     static final int WORK_PER_WRITE = 100;
 

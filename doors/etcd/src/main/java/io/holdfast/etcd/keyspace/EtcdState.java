@@ -3,6 +3,8 @@ package io.holdfast.etcd.keyspace;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import io.holdfast.core.keyspace.StoreShare;
+import io.holdfast.core.keyspace.UnsavedRecords;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.Hex;
 import io.holdfast.etcd.v1.HistoryRecord;
@@ -25,6 +27,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -68,13 +71,19 @@ final class EtcdState {
 
     private final SortedSet<String> inConflict = new TreeSet<>();
 
+    private final ObjLongConsumer<String> principalBytes;
     private long bytes;
+    private long dataBytes;
     private long historyBytes;
 
-    /** The ids of the records that differ from the last snapshot, and whether that snapshot contains them. */
-    private final SortedMap<String, Boolean> changed = new TreeMap<>();
+    private final UnsavedRecords<String> unsaved = new UnsavedRecords<>(String::length);
 
     private boolean isLoading = true;
+
+    /** Creates an empty state, which reports each change of the bytes that count for a principal. */
+    EtcdState(ObjLongConsumer<String> principalBytes) {
+        this.principalBytes = principalBytes;
+    }
 
     // ---- keys
 
@@ -102,12 +111,13 @@ final class EtcdState {
     }
 
     private void index(String key, StoredKeyValue stored, boolean isAdded) {
-        int sign = isAdded ? 1 : -1;
-        bytes += sign
-                * (KEY_BYTES
-                        + 5L * key.length()
-                        + 2L * stored.getKv().getValue().size());
+        int valueBytes = stored.getKv().getValue().size();
+        long growth = (isAdded ? 1 : -1) * (KEY_BYTES + 5L * key.length() + 2L * valueBytes);
+        count(stored.getPrincipal(), growth);
         long lease = stored.getKv().getLease();
+        if (!LockKeyNames.isGate(stored) && (lease == 0 || key.length() + valueBytes > StoreShare.MAX_LOCK_BYTES)) {
+            dataBytes += growth;
+        }
         if (lease != 0) {
             index(keysByLease, lease, key, isAdded);
         }
@@ -136,6 +146,11 @@ final class EtcdState {
         if (stored.getIsInConflict()) {
             var unused = isAdded ? inConflict.add(key) : inConflict.remove(key);
         }
+    }
+
+    private void count(String principal, long growth) {
+        bytes += growth;
+        principalBytes.accept(principal, growth);
     }
 
     private static <K, V> void index(SortedMap<K, NavigableSet<V>> index, K group, V element, boolean isAdded) {
@@ -224,11 +239,11 @@ final class EtcdState {
         LeaseRecord before = after == null ? leases.remove(id) : leases.put(id, after);
         if (before != null) {
             byDeadline.remove(before);
-            bytes -= LEASE_BYTES + 3L * before.getOwner().length();
+            count(before.getPrincipal(), -LEASE_BYTES - 3L * before.getOwner().length());
         }
         if (after != null) {
             byDeadline.add(after);
-            bytes += LEASE_BYTES + 3L * after.getOwner().length();
+            count(after.getPrincipal(), LEASE_BYTES + 3L * after.getOwner().length());
         }
         markChanged("l" + Hex.of(id), before, after);
         return before;
@@ -237,6 +252,15 @@ final class EtcdState {
     /** {@return the heap of keys and leases} The history has a limit of its own, so that a full store can delete. */
     long bytes() {
         return bytes;
+    }
+
+    /** {@return the part of {@link #bytes} for keys that have no lease or are too large for a lock} */
+    long dataBytes() {
+        return dataBytes;
+    }
+
+    int leaseCount() {
+        return leases.size();
     }
 
     // ---- revisions
@@ -318,22 +342,25 @@ final class EtcdState {
 
     // ---- snapshots
 
-    /** A record that was created and deleted between two snapshots leaves nothing behind. */
     private void markChanged(String id, @Nullable Object before, @Nullable Object after) {
-        if (!isLoading && !changed.computeIfAbsent(id, it -> before != null) && after == null) {
-            changed.remove(id);
+        if (!isLoading && after != null) {
+            unsaved.changed(id, before != null);
+        } else if (!isLoading && before != null) {
+            unsaved.deleted(id);
         }
     }
 
     int changeCount() {
-        return changed.size();
+        return unsaved.size();
+    }
+
+    long deletedBytes() {
+        return unsaved.deletedBytes();
     }
 
     SortedMap<String, Optional<String>> takeChanges() {
         SortedMap<String, Optional<String>> taken = new TreeMap<>();
-        changed.keySet()
-                .forEach(id -> taken.put(id, Optional.ofNullable(find(id)).map(EtcdState::encode)));
-        changed.clear();
+        unsaved.drain(id -> taken.put(id, Optional.ofNullable(find(id)).map(EtcdState::encode)));
         return taken;
     }
 

@@ -142,6 +142,9 @@ final class KeyTxn {
         if (!put.getIgnoreLease()) {
             kv.setLease(put.getLease());
         }
+        if (before == null || kv.getValue().size() > before.getKv().getValue().size()) {
+            after.setPrincipal(request.share().principal());
+        }
         newLockKeys.assignRole(key, before, after.setKv(kv));
         request.writes().write(key, after.build());
         if (request.state().keysOf(put.getLease()).size() > MAX_KEYS_PER_LEASE) {

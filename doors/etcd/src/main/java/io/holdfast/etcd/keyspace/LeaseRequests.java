@@ -45,6 +45,7 @@ final class LeaseRequests {
                 .setId(id)
                 .setRestores(request.restores())
                 .setTtlSeconds(Math.max(MIN_TTL_SECONDS, ttlSeconds))
+                .setPrincipal(request.share().principal())
                 .setOwner(request.sender().name()));
     }
 

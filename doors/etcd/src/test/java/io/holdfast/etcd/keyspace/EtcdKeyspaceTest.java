@@ -495,7 +495,8 @@ class EtcdKeyspaceTest {
 
         assertThat(EtcdTable.reply(outcome).getCode()).isEqualTo(EtcdCode.INVALID_ARGUMENT.number());
         Map.of("kjob", "\u00ff", "x", "", "kother", "")
-                .forEach((id, content) -> assertThatThrownBy(() -> new EtcdState().load(id, content))
+                .forEach((id, content) -> assertThatThrownBy(
+                                () -> new EtcdState((principal, growth) -> {}).load(id, content))
                         .isInstanceOf(IllegalArgumentException.class)
                         .hasMessageContaining(id));
     }

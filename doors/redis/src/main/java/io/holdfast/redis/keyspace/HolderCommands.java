@@ -64,6 +64,18 @@ public final class HolderCommands {
     }
 
     /**
+     * Tells whether a command is one with which libraries acquire a lock. Outcomes in a full store depend on the
+     * result, so a change needs a new feature level.
+     */
+    static boolean canAcquire(List<String> command) {
+        return switch (CommandTable.lowerCase(command.getFirst())) {
+            case "eval", "evalsha", "setnx" -> true;
+            case "set" -> command.stream().skip(3).anyMatch("nx"::equalsIgnoreCase);
+            default -> false;
+        };
+    }
+
+    /**
      * Tells whether a command names a key together with its owner: the value of a string, a field of a hash or a member
      * of a set. Outcomes in a full store depend on the result, so a change needs a new feature level.
      */

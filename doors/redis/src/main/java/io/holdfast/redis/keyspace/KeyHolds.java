@@ -1,5 +1,6 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.keyspace.store.StoredKey;
 import java.util.Optional;
@@ -57,6 +58,14 @@ public interface KeyHolds {
     default long freeBytesWithReserve() {
         return freeBytes();
     }
+
+    /** {@return what a client can still use of {@link #freeBytes}} */
+    default StoreShare share(String principal) {
+        return StoreShare.UNLIMITED;
+    }
+
+    /** Records a change of the bytes that count for a principal. */
+    default void countBytes(String principal, long growth) {}
 
     /** {@return a fencing token, greater than all before} */
     long nextToken();

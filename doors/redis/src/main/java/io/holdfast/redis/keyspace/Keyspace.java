@@ -3,6 +3,7 @@ package io.holdfast.redis.keyspace;
 import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.OverBudgetException;
+import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.keyspace.store.KeyStore;
@@ -54,9 +55,6 @@ public final class Keyspace {
     /** A command that changes a value without a copy cannot be undone. It has one key, and fewer messages than this. */
     private static final int MESSAGES_OF_ONE_KEY = 16;
 
-    /** The most bytes that one command of a lock's holder can take from the reserve of a full store. */
-    private static final long MAX_HOLDER_GROWTH = 4 << 10;
-
     private static final String NO_PERMISSION = "NOPERM this user has no permissions to ";
 
     /** Most keys that are removed at a time because they are due. Other due keys count as missing. */
@@ -66,8 +64,8 @@ public final class Keyspace {
 
     final KeyspaceLimits limits;
     private final KeyHolds holds;
-    final KeyStore store = new KeyStore();
-    private final KeyEvents events = new KeyEvents(store);
+    final KeyStore store;
+    private final KeyEvents events;
 
     private long nowMillis;
 
@@ -96,6 +94,9 @@ public final class Keyspace {
     /** The client of the running request, and the keys that it can use. */
     private KeyAccess access = KeyAccess.ALL;
 
+    /** What that client could still use of the store before the request. */
+    private StoreShare share = StoreShare.UNLIMITED;
+
     private RequestOptions options = RequestOptions.NONE;
     private int database;
     private long randomDraws;
@@ -114,6 +115,8 @@ public final class Keyspace {
     public Keyspace(KeyspaceLimits limits, KeyHolds holds) {
         this.limits = limits;
         this.holds = holds;
+        this.store = new KeyStore(holds::countBytes);
+        this.events = new KeyEvents(store);
     }
 
     /**
@@ -164,6 +167,7 @@ public final class Keyspace {
         } finally {
             reportHolds();
             access = KeyAccess.ALL;
+            share = StoreShare.UNLIMITED;
             inTransaction = false;
             messages.clear();
         }
@@ -172,7 +176,9 @@ public final class Keyspace {
     /** Runs a request, and undoes it if it exceeds its budget or a limit. */
     private RedisReply runWithinLimits(List<String> command) {
         long freeBytes = freeBytesFor(command);
-        isSureToFit = !hasBudgets() || RequestLimits.isSureToFit(command, this::stored, freeBytes, bytesPerAccessCheck);
+        share = holds.share(access.principal());
+        long sureBytes = Math.min(freeBytes, share.keyspaceBytes(StoreShare.Use.DATA));
+        isSureToFit = !hasBudgets() || RequestLimits.isSureToFit(command, this::stored, sureBytes, bytesPerAccessCheck);
         try {
             RedisReply reply = run(command);
             if (!inTransaction) {
@@ -185,6 +191,9 @@ public final class Keyspace {
             }
             Optional<String> limit =
                     hasBudgets() ? RequestLimits.exceededLimit(before, store, freeBytes) : Optional.empty();
+            if (limit.isEmpty()) {
+                limit = RequestLimits.exceededShare(command, this::storedBefore, before, store, share);
+            }
             return limit.isEmpty() ? reply : undoRequest(limit.get());
         } catch (OverBudgetException e) {
             return undoRequest(COMMAND_REFUSED + e.getMessage() + "; send smaller commands");
@@ -194,8 +203,8 @@ public final class Keyspace {
     /** The release scripts of some libraries create a small key, which must also be possible in a full store. */
     private long freeBytesFor(List<String> command) {
         long freeBytes = Math.max(0, holds.freeBytes());
-        return freeBytes < MAX_HOLDER_GROWTH && HolderCommands.namesOwner(command, this::stored)
-                ? Math.max(freeBytes, Math.min(MAX_HOLDER_GROWTH, holds.freeBytesWithReserve()))
+        return freeBytes < RequestLimits.MAX_HOLDER_GROWTH && HolderCommands.namesOwner(command, this::stored)
+                ? Math.max(freeBytes, Math.min(RequestLimits.MAX_HOLDER_GROWTH, holds.freeBytesWithReserve()))
                 : freeBytes;
     }
 
@@ -553,7 +562,7 @@ public final class Keyspace {
             return;
         }
         remove(name);
-        StoredKey created = new StoredKey(name, holds.nextToken(), value, deadlineMillis);
+        StoredKey created = new StoredKey(name, holds.nextToken(), value, deadlineMillis, share.principal());
         created.timeOfDayMillis = deadlineMillis == old.deadlineMillis ? old.timeOfDayMillis : 0;
         store.insert(created);
         markChanged(name);
@@ -571,7 +580,7 @@ public final class Keyspace {
                 announce('x', "expired", key);
             }
             remember(name);
-            store.insert(new StoredKey(name, holds.nextToken(), value, deadlineMillis));
+            store.insert(new StoredKey(name, holds.nextToken(), value, deadlineMillis, share.principal()));
             markChanged(name);
             events.notifications('n', "new", name).forEach(this::send);
         } else {
@@ -721,6 +730,11 @@ public final class Keyspace {
             throw new CommandException(
                     STORE_FULL + "the store has no room for another waiting client; raise the limit store-mib");
         }
+        if (!store.waiters.contains(waiter.id())) {
+            share.refusal(StoreShare.Use.FOR_LOCK, waiter.heapBytes()).ifPresent(limit -> {
+                throw new CommandException(STORE_FULL + limit);
+            });
+        }
         store.waiters.put(waiter);
     }
 
@@ -746,6 +760,10 @@ public final class Keyspace {
 
     private @Nullable StoredKey stored(String key) {
         return store.get(nameOf(key));
+    }
+
+    private @Nullable StoredKey storedBefore(String key) {
+        return before.getOrDefault(nameOf(key), stored(key));
     }
 
     /** Finds a key as {@link #live} does, and reports the read to the clients that want to know. */
@@ -851,7 +869,7 @@ public final class Keyspace {
             if (key != null && key.value.size() == 0) {
                 remove(name);
             } else if (key != null) {
-                store.settle(key);
+                store.settle(key, share.principal());
             }
         }
         changed.clear();

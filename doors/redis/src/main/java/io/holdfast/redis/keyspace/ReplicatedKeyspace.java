@@ -9,6 +9,7 @@ import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.keyspace.LockChange;
+import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
@@ -215,6 +216,11 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
     }
 
     @Override
+    public long deletedBytes() {
+        return keyspace.store.deletedBytes();
+    }
+
+    @Override
     public SortedMap<String, Optional<String>> takeChanges() {
         return keyspace.store.takeChanges();
     }
@@ -309,6 +315,16 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         @Override
         public long freeBytesWithReserve() {
             return locks.freeBytesWithReserve();
+        }
+
+        @Override
+        public StoreShare share(String principal) {
+            return locks.share(principal);
+        }
+
+        @Override
+        public void countBytes(String principal, long growth) {
+            locks.countBytes(principal, growth);
         }
 
         @Override

@@ -1,6 +1,8 @@
 package io.holdfast.redis.keyspace;
 
 import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.keyspace.StoreShare;
+import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.redis.keyspace.store.KeyStore;
 import io.holdfast.redis.keyspace.store.StoredKey;
 import java.util.List;
@@ -15,6 +17,9 @@ final class RequestLimits {
      * The most heap of one value, from feature level 5 on. Its snapshot record and its reply are built in one piece.
      */
     static final long MAX_VALUE_BYTES = Budget.MAX_OUTPUT;
+
+    /** The most bytes that one command of a lock's holder can take from the reserve of a full store. */
+    static final long MAX_HOLDER_GROWTH = 4 << 10;
 
     /** About what the hold of a key takes from {@link KeyHolds#freeBytes}, without its name. */
     private static final int HOLD_BYTES = 384;
@@ -66,6 +71,47 @@ final class RequestLimits {
                 ? Optional.empty()
                 : Optional.of(Keyspace.STORE_FULL + "the command needs " + growth + " bytes, and the store has "
                         + freeBytes + " left; nothing was changed. Delete keys, or raise the limit store-mib");
+    }
+
+    /**
+     * Checks a request against the share of its client. Data are the keys that do not expire or are too large for a
+     * lock.
+     *
+     * @param keysBefore finds a key of the selected database as it was before the request
+     * @return the error if the request needs more than the share
+     */
+    static Optional<String> exceededShare(
+            List<String> command,
+            Function<String, @Nullable StoredKey> keysBefore,
+            Map<String, @Nullable StoredKey> before,
+            KeyStore keys,
+            StoreShare share) {
+        long growth = 0;
+        long dataGrowth = 0;
+        boolean hasDeletedData = false;
+        for (Map.Entry<String, @Nullable StoredKey> change : before.entrySet()) {
+            StoredKey now = keys.get(change.getKey());
+            growth += bytesWithHold(now) - bytesWithHold(change.getValue());
+            dataGrowth += dataBytes(now) - dataBytes(change.getValue());
+            hasDeletedData |= now == null && dataBytes(change.getValue()) > 0;
+        }
+        Use use = dataGrowth > 0 ? Use.DATA : Use.LOCK;
+        if (growth <= MAX_HOLDER_GROWTH && share.keyspaceBytes(use) < Math.max(1, growth)) {
+            // A lock without an expiry ends only by its release, so that release can leave data behind.
+            if ((use == Use.LOCK || hasDeletedData) && HolderCommands.namesOwner(command, keysBefore)) {
+                use = Use.HOLDER;
+            } else if (use == Use.DATA && HolderCommands.canAcquire(command)) {
+                use = Use.FOR_LOCK;
+            }
+        }
+        return share.refusal(use, growth).map(limit -> Keyspace.STORE_FULL + limit);
+    }
+
+    private static long dataBytes(@Nullable StoredKey key) {
+        boolean isLock = key != null
+                && key.deadlineMillis != StoredKey.NO_DEADLINE
+                && key.countedHeapBytes <= StoreShare.MAX_LOCK_BYTES;
+        return isLock ? 0 : bytesWithHold(key);
     }
 
     private static long bytesWithHold(@Nullable StoredKey key) {

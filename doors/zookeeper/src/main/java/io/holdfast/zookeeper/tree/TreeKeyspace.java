@@ -73,7 +73,7 @@ public final class TreeKeyspace implements HostedKeyspace {
     };
 
     private final KeyspaceLocks locks;
-    private final ZnodeTree tree = new ZnodeTree();
+    private final ZnodeTree tree;
     private final TreeSessions sessions;
 
     /** The messages about changes that no command of this keyspace has made. */
@@ -81,6 +81,7 @@ public final class TreeKeyspace implements HostedKeyspace {
 
     private TreeKeyspace(KeyspaceLocks locks) {
         this.locks = locks;
+        this.tree = new ZnodeTree(locks::countBytes);
         this.sessions = new TreeSessions(locks);
     }
 
@@ -342,6 +343,11 @@ public final class TreeKeyspace implements HostedKeyspace {
     @Override
     public int changeCount() {
         return tree.changeCount() + sessions.changeCount();
+    }
+
+    @Override
+    public long deletedBytes() {
+        return tree.deletedBytes();
     }
 
     @Override

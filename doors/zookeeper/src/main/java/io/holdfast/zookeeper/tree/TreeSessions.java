@@ -1,6 +1,7 @@
 package io.holdfast.zookeeper.tree;
 
 import io.holdfast.core.keyspace.KeyspaceLocks;
+import io.holdfast.core.keyspace.UnsavedRecords;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.zookeeper.tree.SessionStep.Result;
@@ -39,7 +40,7 @@ final class TreeSessions {
             Comparator.<TreeSession>comparingLong(it -> it.deadlineNanos).thenComparingLong(it -> it.id));
     private final NavigableSet<TreeSession> notAdmitted = new TreeSet<>(
             Comparator.<TreeSession>comparingLong(it -> it.renewedNanos).thenComparingLong(it -> it.id));
-    private final UnsavedRecords<Long> unsaved = new UnsavedRecords<>();
+    private final UnsavedRecords<Long> unsaved = new UnsavedRecords<>(id -> Long.BYTES);
     private final List<SessionChange> unpublished = new ArrayList<>();
 
     TreeSessions(KeyspaceLocks locks) {

@@ -82,7 +82,8 @@ final class TreeUpdate {
                 new Znode.Content(data, 0, zxid(), time),
                 new Znode.Children(0, 0, zxid(), 0),
                 claim,
-                creator);
+                creator,
+                "");
         put(node);
         Znode parent = tree.existing(ZnodePaths.parentOf(path));
         Znode.Children before = parent.children();

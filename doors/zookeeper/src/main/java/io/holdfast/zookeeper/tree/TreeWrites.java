@@ -6,6 +6,8 @@ import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.keyspace.OverBudgetException;
+import io.holdfast.core.keyspace.StoreShare;
+import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
@@ -57,6 +59,7 @@ final class TreeWrites {
     private final Budget budget;
     private final long bytesBefore;
     private final long freeBytes;
+    private final StoreShare share;
     private boolean isMulti;
     private int failure = KeeperError.OK;
 
@@ -81,6 +84,7 @@ final class TreeWrites {
         this.budget = budget;
         this.bytesBefore = tree.bytes();
         this.freeBytes = locks.freeBytes();
+        this.share = locks.share(ZnodePaths.toText(access.principal()));
     }
 
     /** {@return the body of the reply} Throws {@link KeeperFailure}, and the caller then undoes the update. */
@@ -184,14 +188,26 @@ final class TreeWrites {
             }
         };
         if (tree.bytes() > before) {
-            checkFreeBytes();
+            boolean isDeleted = write instanceof KeeperRequest.Delete;
+            checkFreeBytes(isDeleted ? Use.HOLDER : useOf(node));
+            if (!isDeleted && !node.principal().equals(share.principal())) {
+                update.put(tree.existing(node.path()).withPrincipal(share.principal()));
+            }
         }
         return node;
     }
 
-    private void checkFreeBytes() {
+    /** A small ephemeral node is a lock, and an empty node can be the parent of one. */
+    private static Use useOf(Znode node) {
+        if (node.path().length() + node.content().length() > StoreShare.MAX_LOCK_BYTES) {
+            return Use.DATA;
+        }
+        return node.kind() == Znode.Kind.EPHEMERAL ? Use.LOCK : node.content().length() == 0 ? Use.FOR_LOCK : Use.DATA;
+    }
+
+    private void checkFreeBytes(Use use) {
         long growth = tree.bytes() - bytesBefore + (long) REQUEST_BYTES * claims.newRequests();
-        unless(growth <= freeBytes, KeeperError.SYSTEM_ERROR);
+        unless(growth <= freeBytes && share.refusal(use, growth).isEmpty(), KeeperError.SYSTEM_ERROR);
     }
 
     private Znode withVersion(String path, int version) {
@@ -382,7 +398,7 @@ final class TreeWrites {
     private void leaveGate(KeeperRequest.Create request, LockName lock, KeyspaceQueues.Participant ahead) {
         addGate(request.path(), ahead, null);
         new GateData(tree, update, locks.queues()).showLeader(lock, request.data());
-        checkFreeBytes();
+        checkFreeBytes(Use.LOCK);
         update.keep();
     }
 

@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param session the session of an ephemeral node; otherwise 0
  * @param claim the request in the lock table that the node stands for, or that a gate holds back; null if there is none
  * @param creator the only caller that can use it, apart from administrators; empty if its ACL is open
+ * @param principal the principal that has created it or last enlarged its data, and for which its bytes count; empty if
+ *     there is none
  */
 record Znode(
         String path,
@@ -23,7 +25,8 @@ record Znode(
         Content content,
         Children children,
         @Nullable Claim claim,
-        String creator) {
+        String creator,
+        String principal) {
     /** The owner that clients see in a gate. No session has this id. */
     private static final long GATE_OWNER = 1;
 
@@ -31,6 +34,9 @@ record Znode(
 
     /** Only a node with a creator has this format, so that all other records stay readable for older versions. */
     private static final int FORMAT_WITH_CREATOR = 2;
+
+    /** Only a node with a principal has this format. */
+    private static final int FORMAT_WITH_PRINCIPAL = 3;
 
     enum Kind {
         PERSISTENT('p'),
@@ -79,16 +85,21 @@ record Znode(
     record Claim(LockName lock, LeaseOwner.OneShot owner, long token) {}
 
     Znode with(Content changed) {
-        return new Znode(path, kind, session, czxid, ctime, changed, children, claim, creator);
+        return new Znode(path, kind, session, czxid, ctime, changed, children, claim, creator, principal);
     }
 
     Znode with(Children changed) {
-        return new Znode(path, kind, session, czxid, ctime, content, changed, claim, creator);
+        return new Znode(path, kind, session, czxid, ctime, content, changed, claim, creator, principal);
+    }
+
+    /** All nodes of a principal share one string. */
+    Znode withPrincipal(String changed) {
+        return new Znode(path, kind, session, czxid, ctime, content, children, claim, creator, changed.intern());
     }
 
     Znode withToken(long token) {
         Claim granted = claim == null ? null : new Claim(claim.lock, claim.owner, token);
-        return new Znode(path, kind, session, czxid, ctime, content, children, granted, creator);
+        return new Znode(path, kind, session, czxid, ctime, content, children, granted, creator, principal);
     }
 
     boolean canHaveChildren() {
@@ -147,8 +158,9 @@ record Znode(
 
     /** {@return the content of its snapshot record} */
     String encode() {
+        int format = !principal.isEmpty() ? FORMAT_WITH_PRINCIPAL : creator.isEmpty() ? FORMAT : FORMAT_WITH_CREATOR;
         JuteWriter out = new JuteWriter()
-                .addByte(creator.isEmpty() ? FORMAT : FORMAT_WITH_CREATOR)
+                .addByte(format)
                 .addByte(kind.tag)
                 .addLong(session)
                 .addLong(czxid)
@@ -167,15 +179,18 @@ record Znode(
                     .addString(claim.owner.id())
                     .addLong(claim.token);
         }
-        return (creator.isEmpty() ? out : out.addString(creator)).toString();
+        if (format != FORMAT) {
+            out.addString(creator);
+        }
+        return (principal.isEmpty() ? out : out.addString(ZnodePaths.toBytes(principal))).toString();
     }
 
     static Znode decode(String path, String record) {
         JuteReader in = new JuteReader(record);
         int format = in.readByte();
-        if (format != FORMAT && format != FORMAT_WITH_CREATOR) {
+        if (format < FORMAT || format > FORMAT_WITH_PRINCIPAL) {
             throw new IllegalArgumentException(
-                    "a node has format " + format + "; this version knows " + FORMAT + " and " + FORMAT_WITH_CREATOR);
+                    "a node has format " + format + "; this version knows " + FORMAT + " to " + FORMAT_WITH_PRINCIPAL);
         }
         return new Znode(
                 path,
@@ -191,6 +206,9 @@ record Znode(
                                 new LeaseOwner.OneShot(in.readString()),
                                 in.readLong())
                         : null,
-                format == FORMAT ? "" : in.readString());
+                format == FORMAT ? "" : in.readString(),
+                format == FORMAT_WITH_PRINCIPAL
+                        ? ZnodePaths.toText(in.readString()).intern()
+                        : "");
     }
 }

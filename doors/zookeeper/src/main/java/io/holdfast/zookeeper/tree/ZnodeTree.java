@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.tree;
 
+import io.holdfast.core.keyspace.UnsavedRecords;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +49,8 @@ final class ZnodeTree {
     /** The number of waiting nodes by {@link #dataKey}. */
     private final Map<String, Integer> waitersByData = new TreeMap<>();
 
-    private final UnsavedRecords<String> unsaved = new UnsavedRecords<>();
+    private final UnsavedRecords<String> unsaved = new UnsavedRecords<>(String::length);
+    private final ObjLongConsumer<String> principalBytes;
     private long bytes;
     private int gates;
 
@@ -56,7 +59,9 @@ final class ZnodeTree {
         long pathBytes;
     }
 
-    ZnodeTree() {
+    /** Creates a new tree, which reports each change of the bytes that count for a principal. */
+    ZnodeTree(ObjLongConsumer<String> principalBytes) {
+        this.principalBytes = principalBytes;
         INITIAL.forEach(node -> nodes.put(key(node.path()), node));
     }
 
@@ -70,6 +75,7 @@ final class ZnodeTree {
                 new Znode.Content("", 0, 0, 0),
                 new Znode.Children(0, children, 0, 0),
                 null,
+                "",
                 "");
     }
 
@@ -120,6 +126,7 @@ final class ZnodeTree {
 
     private void index(Znode node) {
         bytes += node.bytes();
+        principalBytes.accept(node.principal(), node.bytes());
         gates += node.kind() == Znode.Kind.GATE ? 1 : 0;
         if (node.session() != 0) {
             Ephemerals owned = bySession.computeIfAbsent(node.session(), id -> new Ephemerals());
@@ -145,6 +152,7 @@ final class ZnodeTree {
 
     private void unindex(Znode node) {
         bytes -= node.bytes();
+        principalBytes.accept(node.principal(), -node.bytes());
         gates -= node.kind() == Znode.Kind.GATE ? 1 : 0;
         if (node.session() != 0) {
             bySession.computeIfPresent(node.session(), (id, owned) -> {
@@ -255,6 +263,10 @@ final class ZnodeTree {
 
     int changeCount() {
         return unsaved.size();
+    }
+
+    long deletedBytes() {
+        return unsaved.deletedBytes();
     }
 
     /** Passes on the keys and contents of the records that have changed since the last call. */

@@ -62,7 +62,7 @@ class KeeperLimitsTest {
         assertThat(created).isBetween(35, 45);
         client.watch("/0");
 
-        assertThat(client.multi(IntStream.range(0, 50)
+        assertThat(client.multi(IntStream.range(0, 200)
                         .mapToObj(i -> createOp("/" + i, EPHEMERAL))
                         .toList()))
                 .contains(SYSTEM_ERROR);

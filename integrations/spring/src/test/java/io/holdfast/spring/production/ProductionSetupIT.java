@@ -255,6 +255,25 @@ class ProductionSetupIT {
     }
 
     @Test
+    void a_principal_at_its_share_of_the_store_is_refused_but_can_release() {
+        String token = acquire("orders/before-share");
+        String limit = "holdfast cluster limits store-percent-per-principal=";
+        assertThat(setup.run(ADMIN, limit + 0)).containsPattern("store-percent-per-principal +0 ");
+        try {
+            for (String refused : List.of(
+                    "holdfast acquire orders/share",
+                    "redis-cli -p " + setup.port(REDIS + 2) + " SET orders/share a",
+                    "etcdctl --endpoints " + setup.address(ETCD + 3) + " put orders/share a")) {
+                assertThat(setup.attempt(SHOP, refused).output()).as(refused).contains("store-percent-per-principal");
+            }
+            setup.run(SHOP, "holdfast release orders/before-share --token " + token);
+        } finally {
+            setup.run(ADMIN, limit + 50);
+        }
+        acquire("orders/share");
+    }
+
+    @Test
     void an_administrator_creates_principals_and_changes_their_permissions() throws IOException {
         String output = setup.run(
                 ADMIN,

@@ -32,6 +32,9 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
      */
     private static final int MAX_ENTRIES = 250_000;
 
+    /** The names of deleted records stay in the heap until a snapshot, and do not count for the limit of the store. */
+    private static final long MAX_DELETED_BYTES = 8 << 20;
+
     /** The limits of the members differ by less than a quarter. */
     private static final int STAGGER_DIVISOR = 4;
 
@@ -48,8 +51,9 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
      *
      * @param live sessions, holds, waiters, lock-delays and keys
      * @param history finished requests, ended sessions and events
+     * @param deletedBytes the bytes of the names of deleted records
      */
-    public record ChangeCounts(int live, int history) {}
+    public record ChangeCounts(int live, int history, long deletedBytes) {}
 
     /**
      * Returns the policy for one member. All nodes apply the same log, so with equal limits they would all be busy with
@@ -82,6 +86,7 @@ public record SnapshotPolicy(long logBytes, int changes, Duration interval, int 
      */
     public boolean isDue(long logged, ChangeCounts changed, long sinceNanos) {
         return logged >= logBytes
+                || changed.deletedBytes >= MAX_DELETED_BYTES
                 || changed.live >= (long) URGENT_FACTOR * changes
                 || (changed.live >= changes && sinceNanos >= interval.toNanos())
                 || (changed.live + changed.history >= changes && sinceNanos >= HISTORY_INTERVALS * interval.toNanos());

@@ -13,11 +13,19 @@ class SnapshotPolicyTest {
     @Test
     void a_snapshot_is_due_after_250_000_entries_even_if_they_are_small_and_change_nothing() {
         SnapshotPolicy usual = SnapshotPolicy.DEFAULT;
-        SnapshotPolicy.ChangeCounts none = new SnapshotPolicy.ChangeCounts(0, 0);
+        SnapshotPolicy.ChangeCounts none = new SnapshotPolicy.ChangeCounts(0, 0, 0);
 
         assertThat(usual.isDue(249_000 * usual.countedBytes(70), none, 0)).isFalse();
         assertThat(usual.isDue(250_000 * usual.countedBytes(70), none, 0)).isTrue();
         assertThat(usual.countedBytes(4_096)).isEqualTo(4_096);
+    }
+
+    @Test
+    void a_snapshot_is_due_at_once_if_the_names_of_deleted_records_need_8_mib() {
+        assertThat(policy.isDue(0, new SnapshotPolicy.ChangeCounts(1, 0, (8 << 20) - 1), 0))
+                .isFalse();
+        assertThat(policy.isDue(0, new SnapshotPolicy.ChangeCounts(1, 0, 8 << 20), 0))
+                .isTrue();
     }
 
     @Test
@@ -42,14 +50,14 @@ class SnapshotPolicyTest {
     })
     void a_snapshot_is_due_after_enough_log_or_changes_but_not_too_often(
             long logged, int changes, long after, boolean due) {
-        assertThat(policy.isDue(logged, new SnapshotPolicy.ChangeCounts(changes, 0), after))
+        assertThat(policy.isDue(logged, new SnapshotPolicy.ChangeCounts(changes, 0, 0), after))
                 .isEqualTo(due);
     }
 
     @ParameterizedTest
     @CsvSource({"0, 100000, 599, false", "0, 100, 600, true", "1, 99, 600, true", "0, 99, 600, false"})
     void history_counts_only_after_twelve_intervals(int live, int history, long after, boolean due) {
-        assertThat(policy.isDue(0, new SnapshotPolicy.ChangeCounts(live, history), after))
+        assertThat(policy.isDue(0, new SnapshotPolicy.ChangeCounts(live, history, 0), after))
                 .isEqualTo(due);
     }
 }

@@ -10,7 +10,7 @@ import java.util.List;
 /**
  * The record of a key in snapshots: token, deadline, revision, type and then the elements of the value. Each part is
  * written as its length, a colon and its bytes. A deadline that a client gave as a time of day is followed by an at
- * sign and that time.
+ * sign and that time. The type is followed in the same way by the principal, if the key has one.
  */
 public final class KeyRecord {
     private static final int HEADER_PARTS = 4;
@@ -22,7 +22,7 @@ public final class KeyRecord {
                 Long.toString(key.token),
                 key.deadlineMillis + (key.timeOfDayMillis == 0 ? "" : "@" + key.timeOfDayMillis),
                 Long.toString(key.revision),
-                key.value.type()));
+                key.value.type() + (key.principal.isEmpty() ? "" : "@" + key.principal)));
         switch (key.value) {
             case Text text -> parts.add(text.value());
             case Hash hash ->
@@ -46,9 +46,11 @@ public final class KeyRecord {
         if (parts.size() <= HEADER_PARTS) {
             throw new IllegalArgumentException("the record of the key '" + name + "' has no value");
         }
-        StoredValue value = value(parts.get(3), parts.subList(HEADER_PARTS, parts.size()));
+        String[] type = parts.get(3).split("@", 2);
+        StoredValue value = value(type[0], parts.subList(HEADER_PARTS, parts.size()));
         String[] times = parts.get(1).split("@", 2);
-        StoredKey key = new StoredKey(name, Long.parseLong(parts.get(0)), value, Long.parseLong(times[0]));
+        StoredKey key = new StoredKey(
+                name, Long.parseLong(parts.get(0)), value, Long.parseLong(times[0]), type.length > 1 ? type[1] : "");
         key.timeOfDayMillis = times.length > 1 ? Long.parseLong(times[1]) : 0;
         key.revision = Long.parseLong(parts.get(2));
         return key;

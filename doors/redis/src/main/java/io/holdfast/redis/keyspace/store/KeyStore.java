@@ -1,6 +1,7 @@
 package io.holdfast.redis.keyspace.store;
 
 import io.holdfast.core.history.Digest;
+import io.holdfast.core.keyspace.UnsavedRecords;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -9,6 +10,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,11 +34,7 @@ public final class KeyStore {
     /** Ids of the records that have changed since {@link #takeChanges}, except those of keys and waiters. */
     private final Set<String> dirty = new LinkedHashSet<>();
 
-    /**
-     * Keys that have changed since then, and whether the snapshot contains them. A key that was created and deleted
-     * meanwhile is not listed.
-     */
-    private final Map<String, Boolean> dirtyKeys = new LinkedHashMap<>();
+    private final UnsavedRecords<String> dirtyKeys = new UnsavedRecords<>(String::length);
 
     public final LoadedScripts scripts = new LoadedScripts(dirty::add);
     public final MissingKeyWatches watches = new MissingKeyWatches(dirty::add);
@@ -46,12 +44,15 @@ public final class KeyStore {
         dirty.add(KeyspaceSettings.RECORD);
     });
 
+    private final ObjLongConsumer<String> principalBytes;
     private long revision;
     private long usedBytes;
     private long keyHeapBytes;
 
-    /** Creates an empty store. */
-    public KeyStore() {}
+    /** Creates an empty store, which reports each change of the heap that the keys of a principal need. */
+    public KeyStore(ObjLongConsumer<String> principalBytes) {
+        this.principalBytes = principalBytes;
+    }
 
     /** {@return the key with a name, also if it is due} */
     public @Nullable StoredKey get(String name) {
@@ -76,7 +77,7 @@ public final class KeyStore {
     }
 
     public void insert(StoredKey key) {
-        dirtyKeys.putIfAbsent(key.name, false);
+        dirtyKeys.changed(key.name, false);
         keys.put(key.name, key);
         sizes[Databases.numberOf(key.name)]++;
         byToken.put(key.token, key);
@@ -90,14 +91,13 @@ public final class KeyStore {
     public void drop(String name) {
         StoredKey key = keys.remove(name);
         if (key != null) {
-            if (!dirtyKeys.remove(name, false)) {
-                dirtyKeys.put(name, true);
-            }
+            dirtyKeys.deleted(name);
             sizes[Databases.numberOf(name)]--;
             byToken.remove(key.token);
             byDeadline.remove(key);
             usedBytes -= key.countedBytes;
             keyHeapBytes -= key.countedHeapBytes;
+            principalBytes.accept(key.principal, -key.countedHeapBytes);
         }
     }
 
@@ -110,19 +110,26 @@ public final class KeyStore {
         }
     }
 
-    /** Counts a key that a command has changed, and gives it a new revision. */
-    public void settle(StoredKey key) {
+    /** Counts a key that a command has changed, and gives it a new revision. A larger key counts for the sender. */
+    public void settle(StoredKey key, String sender) {
         key.value.compact();
+        if (!sender.equals(key.principal) && key.heapBytes() > key.countedHeapBytes) {
+            principalBytes.accept(key.principal, -key.countedHeapBytes);
+            key.principal = StoredKey.shared(sender);
+            principalBytes.accept(key.principal, key.countedHeapBytes);
+        }
         countBytes(key);
         key.revision = nextRevision();
-        dirtyKeys.putIfAbsent(key.name, true);
+        dirtyKeys.changed(key.name, true);
     }
 
     private void countBytes(StoredKey key) {
         usedBytes += key.bytes() - key.countedBytes;
         key.countedBytes = key.bytes();
-        keyHeapBytes += key.heapBytes() - key.countedHeapBytes;
-        key.countedHeapBytes = key.heapBytes();
+        long growth = key.heapBytes() - key.countedHeapBytes;
+        keyHeapBytes += growth;
+        key.countedHeapBytes += growth;
+        principalBytes.accept(key.principal, growth);
     }
 
     public long revision() {
@@ -158,16 +165,20 @@ public final class KeyStore {
     public SortedMap<String, Optional<String>> takeChanges() {
         SortedMap<String, Optional<String>> changes = new TreeMap<>();
         dirty.forEach(id -> changes.put(id, record(id)));
-        dirtyKeys.keySet().forEach(name -> changes.put(KEY_RECORD + name, record(KEY_RECORD + name)));
+        dirtyKeys.drain(name -> changes.put(KEY_RECORD + name, record(KEY_RECORD + name)));
         waiters.takeChangedIds().forEach(id -> changes.put(id, record(id)));
         dirty.clear();
-        dirtyKeys.clear();
         return changes;
     }
 
     /** {@return the number of records that {@link #takeChanges} would return} */
     public int changeCount() {
         return dirty.size() + dirtyKeys.size() + waiters.changeCount();
+    }
+
+    /** {@return the bytes of the names of deleted keys, which stay until {@link #takeChanges}} */
+    public long deletedBytes() {
+        return dirtyKeys.deletedBytes();
     }
 
     /**
@@ -181,7 +192,7 @@ public final class KeyStore {
         if (id.startsWith(KEY_RECORD)) {
             StoredKey key = KeyRecord.read(id.substring(KEY_RECORD.length()), content);
             insert(key);
-            dirtyKeys.remove(key.name);
+            dirtyKeys.loaded(key.name);
             revision = Math.max(revision, key.revision);
         } else if (id.startsWith(LoadedScripts.RECORD)) {
             scripts.restore(content);

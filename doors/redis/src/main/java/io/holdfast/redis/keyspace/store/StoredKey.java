@@ -25,16 +25,25 @@ public final class StoredKey implements Comparable<StoredKey> {
     /** Revision of the keyspace at the last change of this key. */
     public long revision;
 
+    /** The principal that has created the key or last enlarged it; empty if there is none. */
+    String principal;
+
     /** What the key adds to the size of the keyspace. */
     long countedBytes;
 
     public long countedHeapBytes;
 
-    public StoredKey(String name, long token, StoredValue value, long deadlineMillis) {
+    public StoredKey(String name, long token, StoredValue value, long deadlineMillis, String principal) {
         this.name = name;
         this.token = token;
         this.value = value;
         this.deadlineMillis = deadlineMillis;
+        this.principal = shared(principal);
+    }
+
+    /** All keys of a principal share one string. */
+    static String shared(String principal) {
+        return principal.isEmpty() ? "" : principal.intern();
     }
 
     long bytes() {
@@ -47,7 +56,7 @@ public final class StoredKey implements Comparable<StoredKey> {
 
     /** Copies the key. Both share the value. */
     public StoredKey copy() {
-        StoredKey copy = new StoredKey(name, token, value, deadlineMillis);
+        StoredKey copy = new StoredKey(name, token, value, deadlineMillis, principal);
         copy.revision = revision;
         copy.timeOfDayMillis = timeOfDayMillis;
         copy.countedHeapBytes = countedHeapBytes;
