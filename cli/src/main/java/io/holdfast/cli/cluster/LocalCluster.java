@@ -183,7 +183,9 @@ public final class LocalCluster {
                 throw CommandFailure.usage(
                         "port",
                         "port " + port + ", which " + node.id() + " needs, is in use by another program. "
-                                + PortChecks.howToFind(port) + " Stop it, or choose other ports with --port");
+                                + PortChecks.howToFind(port)
+                                + " Stop it, or choose other ports with --port. A local cluster"
+                                + " uses ports up to 69 above its --port, so keep two of them 70 apart");
             });
         }
         folder.writeShape(shape);

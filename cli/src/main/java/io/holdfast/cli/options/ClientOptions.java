@@ -76,11 +76,12 @@ public final class ClientOptions {
     private @Nullable Path accessTokenFile;
 
     public HoldfastClient client() {
-        requireValue("tls-ca", tlsCa, "HOLDFAST_TLS_CA");
-        requireValue("tls-certificate", tlsCertificate, "HOLDFAST_TLS_CERTIFICATE");
-        requireValue("tls-key", tlsKey, "HOLDFAST_TLS_KEY");
-        requireValue("access-token-file", accessTokenFile, "HOLDFAST_ACCESS_TOKEN_FILE");
         List<String> nodes = endpoints(endpoints, System.getenv("HOLDFAST_ENDPOINTS"));
+        boolean isOnThisMachine = Loopback.isAll(nodes);
+        requireValue("tls-ca", tlsCa, "HOLDFAST_TLS_CA", isOnThisMachine);
+        requireValue("tls-certificate", tlsCertificate, "HOLDFAST_TLS_CERTIFICATE", isOnThisMachine);
+        requireValue("tls-key", tlsKey, "HOLDFAST_TLS_KEY", isOnThisMachine);
+        requireValue("access-token-file", accessTokenFile, "HOLDFAST_ACCESS_TOKEN_FILE", isOnThisMachine);
         if (isLocal() && isStopped(nodes)) {
             Printer.note("the cluster on this machine does not run; start it with '" + ShellWords.program() + " up'");
         }
@@ -93,16 +94,25 @@ public final class ClientOptions {
         }
         ClientBuilder client = HoldfastClient.builder().endpoints(nodes).timeout(timeout);
         tls().ifPresent(client::tls);
-        if (addAccessToken(client) && tls().isEmpty() && !Loopback.isAll(nodes)) {
+        if (addAccessToken(client) && tls().isEmpty() && !isOnThisMachine) {
             Printer.note("warning: the access token is sent without encryption; add --tls-ca");
         }
         return client.build();
     }
 
-    /** Refuses an empty option: a script has probably failed to set a variable, and would run without protection. */
-    private static void requireValue(String option, @Nullable Object value, String variable) {
-        if (value != null && value.toString().isBlank() && !value.toString().equals(System.getenv(variable))) {
-            throw CommandFailure.usage(option, "--" + option + " is empty: name a file, or leave the option out");
+    /**
+     * Refuses an empty option if a node is on another machine: a script has probably failed to set a variable, and
+     * would use the network without protection.
+     */
+    static void requireValue(String option, @Nullable Object value, String variable, boolean isOnThisMachine) {
+        if (!isOnThisMachine
+                && value != null
+                && value.toString().isBlank()
+                && !value.toString().equals(System.getenv(variable))) {
+            throw CommandFailure.usage(
+                    option,
+                    "--" + option
+                            + " is empty, and a node is on another machine: name a file, or leave the option out");
         }
     }
 

@@ -22,6 +22,15 @@ class ClientOptionsTest {
     }
 
     @Test
+    void an_empty_file_option_is_refused_only_if_a_node_is_on_another_machine() {
+        ClientOptions.requireValue("tls-ca", "", "NO_SUCH_VARIABLE", true);
+
+        assertThatThrownBy(() -> ClientOptions.requireValue("tls-ca", "", "NO_SUCH_VARIABLE", false))
+                .isInstanceOf(CommandFailure.class)
+                .hasMessageStartingWith("--tls-ca is empty, and a node is on another machine: ");
+    }
+
+    @Test
     void the_option_takes_precedence_over_the_variable() {
         assertThat(ClientOptions.endpoints("a:1, b:2", "c:3")).containsExactly("a:1", "b:2");
         assertThat(ClientOptions.endpoints(null, "c:3")).containsExactly("c:3");

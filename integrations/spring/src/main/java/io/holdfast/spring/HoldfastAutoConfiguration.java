@@ -11,6 +11,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Optional;
 import java.util.UUID;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -51,6 +53,8 @@ public final class HoldfastAutoConfiguration {
     static final String HEALTH_BEAN = "holdfastHealthIndicator";
     static final String UNHEALTHY = "The Holdfast cluster does not answer, or refuses the credentials";
 
+    private static final Logger LOG = LoggerFactory.getLogger(HoldfastAutoConfiguration.class);
+
     /** Called by Spring. */
     public HoldfastAutoConfiguration() {}
 
@@ -58,7 +62,7 @@ public final class HoldfastAutoConfiguration {
     @ConditionalOnMissingBean
     HoldfastClient holdfastClient(
             HoldfastProperties properties, ObjectProvider<ClientObserver> observers, Environment environment) {
-        refuseIgnoredTls(properties.tls(), Binder.get(environment));
+        boolean usesTls = usesTls(properties.tls(), Binder.get(environment));
         ClientBuilder builder = HoldfastClient.builder()
                 .endpoints(properties.endpoints())
                 .timeout(properties.timeout())
@@ -70,7 +74,7 @@ public final class HoldfastAutoConfiguration {
             builder.accessTokenFile(properties.accessTokenFile());
         }
         HoldfastProperties.Tls tls = properties.tls();
-        if (tls.enabled()) {
+        if (usesTls) {
             builder.tls(new ClientTls(
                     Optional.ofNullable(tls.ca()),
                     Optional.ofNullable(tls.certificate()),
@@ -80,8 +84,8 @@ public final class HoldfastAutoConfiguration {
         return builder.build();
     }
 
-    /** Fails if a property under {@code holdfast.tls} is unknown or contradicts another one. */
-    private static void refuseIgnoredTls(HoldfastProperties.Tls tls, Binder binder) {
+    /** {@return whether to encrypt connections} Fails if a property under {@code holdfast.tls} is unknown. */
+    private static boolean usesTls(HoldfastProperties.Tls tls, Binder binder) {
         var unused = binder.bind(
                 "holdfast.tls",
                 Bindable.of(HoldfastProperties.Tls.class),
@@ -89,9 +93,11 @@ public final class HoldfastAutoConfiguration {
         if (tls.enabled()
                 && Boolean.FALSE.equals(
                         binder.bind("holdfast.tls.enabled", Boolean.class).orElse(true))) {
-            throw new IllegalArgumentException("holdfast.tls.enabled is false, but holdfast.tls.ca, certificate or key"
-                    + " is set; remove either the switch or the files");
+            LOG.warn(
+                    "holdfast.tls.enabled is false, so the files under holdfast.tls are ignored and nothing is encrypted");
+            return false;
         }
+        return tls.enabled();
     }
 
     /** Asks for the members, which needs a leader, a majority of the nodes and valid credentials, but no permission. */

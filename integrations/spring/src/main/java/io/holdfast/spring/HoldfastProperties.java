@@ -64,7 +64,7 @@ public record HoldfastProperties(
     /**
      * Encrypted connections. All files are in PEM format.
      *
-     * @param enabled whether to encrypt connections; each of the files also switches this on
+     * @param enabled whether to encrypt connections; each of the files switches this on unless it is set to false
      * @param ca the authority that signs the certificates of the nodes; by default those that the JVM trusts
      * @param certificate the application's own certificate, if the nodes require one
      * @param key the private key of that certificate

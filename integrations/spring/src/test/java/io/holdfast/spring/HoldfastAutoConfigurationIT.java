@@ -128,8 +128,14 @@ class HoldfastAutoConfigurationIT {
     }
 
     @Test
+    void a_profile_can_switch_tls_off_although_files_are_set() {
+        application
+                .withPropertyValues("holdfast.tls.enabled=false", "holdfast.tls.ca=/no/such/ca.pem")
+                .run(context -> assertThat(status(context)).isEqualTo(Status.UP));
+    }
+
+    @Test
     void settings_that_would_be_ignored_are_refused() {
-        assertRefused("holdfast.tls.enabled is false", "holdfast.tls.enabled=false", "holdfast.tls.ca=/ca.pem");
         assertRefused("holdfast.tls.ca-file", "holdfast.tls.ca-file=/ca.pem");
         assertRefused("go together", "holdfast.tls.key=/shop.key");
         assertRefused("cannot read a TLS file", "holdfast.tls.ca=/no/such/ca.pem");

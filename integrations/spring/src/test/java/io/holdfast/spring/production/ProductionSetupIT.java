@@ -470,8 +470,6 @@ class ProductionSetupIT {
     @Test
     void doctor_asks_for_the_missing_authority() {
         assertThat(refusedDoctor("unset HOLDFAST_TLS_CA\n")).contains("its port uses TLS", "add --tls-ca");
-        assertThat(setup.attempt(STRANGER, "holdfast get a --tls-ca ''").output())
-                .contains("--tls-ca is empty");
     }
 
     /** Returns what doctor tells a stranger. Repeats it if a busy machine lets a node answer too late. */
