@@ -7,6 +7,7 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Checks majority, nodes, disks, clocks and certificates, and shows deadlocks and locks that are held long while others"
-                    + " wait. Changes nothing.",
+                    + " wait. Before an upgrade, it says what the new feature level changes. Changes nothing.",
             "With --config, it needs no cluster: it checks whether a node with this configuration can start here.",
             "Exit code: 0 nothing needs attention, 1 something does, 2 bad configuration, 3 no leader.",
             "",
@@ -48,12 +49,13 @@ public final class DoctorCommand extends ClientCommand {
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
         ClusterStatus status = client.clusterStatus();
-        List<Finding> findings = new ClusterDoctor(
+        List<Finding> findings = new ArrayList<>(new ClusterDoctor(
                         client,
                         cluster().repeated(),
                         cluster().isLocal(),
                         cluster().certificateExpires())
-                .check(status);
+                .check(status));
+        UpgradeCheck.check(client, status).ifPresent(findings::add);
         print(
                 json(findings, status.cluster(), status.leader().orElse("")),
                 text(findings, status.cluster().isEmpty() ? "the cluster" : "cluster " + status.cluster()));

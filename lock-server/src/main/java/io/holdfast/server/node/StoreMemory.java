@@ -77,16 +77,18 @@ record StoreMemory(long bytes, int limitMib, boolean isLimited, List<LimitView> 
     }
 
     Optional<Trouble> heapTooSmall(long heapMib) {
-        long neededMib = BASE_MIB + HEAP_PER_MIB * Math.max(limitMib, usedMib());
+        long comingMib = isLimited ? 0 : firstLimit(0);
+        long neededMib = BASE_MIB + HEAP_PER_MIB * Math.max(Math.max(limitMib, comingMib), usedMib());
         // Some collectors report a little less than -Xmx.
         if (heapMib >= neededMib - neededMib / 16) {
             return Optional.empty();
         }
-        boolean isData = usedMib() > limitMib;
+        boolean isData = Math.max(comingMib, usedMib()) > limitMib;
         return Optional.of(new Trouble(
                 Kind.HEAP_TOO_SMALL,
                 "the heap of " + heapMib + " MiB is too small for "
                         + (isData ? "the " + usedMib() + " MiB in the store" : "the limit store-mib of " + limitMib)
+                        + (comingMib > limitMib ? " and the coming limit store-mib of " + comingMib : "")
                         + ": start the node with HOLDFAST_SERVER_OPTS=-Xmx" + neededMib + "m"
                         + (isData ? "" : ", or lower the limit")));
     }

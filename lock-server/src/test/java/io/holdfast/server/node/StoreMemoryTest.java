@@ -31,11 +31,12 @@ class StoreMemoryTest {
 
     @Test
     void data_above_the_limit_counts_also_before_the_cluster_has_the_limit() {
-        assertThat(new StoreMemory(300 * MIB, 160, false, List.of()).troubles(512))
+        assertThat(new StoreMemory(174 * MIB, 160, false, List.of()).troubles(512))
                 .singleElement()
                 .extracting(Trouble::message)
                 .asString()
-                .endsWith("the 300 MiB in the store: start the node with HOLDFAST_SERVER_OPTS=-Xmx792m");
+                .endsWith("the 174 MiB in the store and the coming limit store-mib of 218: start the node with"
+                        + " HOLDFAST_SERVER_OPTS=-Xmx628m");
     }
 
     @Test

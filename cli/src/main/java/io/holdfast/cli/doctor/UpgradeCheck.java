@@ -1,0 +1,87 @@
+package io.holdfast.cli.doctor;
+
+import io.holdfast.client.ClusterStatus;
+import io.holdfast.client.ClusterStatus.Node;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
+import io.holdfast.client.LimitInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Says what changes for a cluster and its data when it reaches the feature level of this version.
+ *
+ * <p>The nodes can have an older version, so this class computes the first limits itself, by the rules of the leader.
+ */
+final class UpgradeCheck {
+    /** The highest feature level of this version. */
+    static final int NEWEST_LEVEL = 9;
+
+    private static final int STORE_LIMIT_LEVEL = 5;
+    private static final int ETCD_LEVEL = 7;
+    private static final int ZOOKEEPER_LEVEL = 8;
+    private static final int SHARES_LEVEL = 9;
+    private static final int USUAL_STORE_MIB = 160;
+    private static final int PERCENT_FOR_DATA = 75;
+    private static final int PERCENT_PER_PRINCIPAL = 50;
+
+    private UpgradeCheck() {}
+
+    /** {@return the coming changes; empty if the cluster has the newest level, or no leader} */
+    static Optional<Finding> check(HoldfastClient client, ClusterStatus status) throws InterruptedException {
+        int level = status.nodes().stream().mapToInt(Node::featureLevel).max().orElse(0);
+        if (status.leader().isEmpty() || level >= NEWEST_LEVEL) {
+            return Optional.empty();
+        }
+        Optional<LimitInfo> store;
+        try {
+            store = client.admin().limits().stream()
+                    .filter(it -> it.name().equals("store-mib") && it.used().isPresent())
+                    .findFirst();
+        } catch (HoldfastException e) {
+            store = Optional.empty();
+        }
+        return Optional.of(changes(level, store));
+    }
+
+    /** {@return the changes after a level, for a store with this limit {@code store-mib}} */
+    static Finding changes(int level, Optional<LimitInfo> store) {
+        List<String> messages = new ArrayList<>();
+        messages.add("feature level " + level + " rises to " + NEWEST_LEVEL + " when all nodes run this version"
+                + " and upgrade.max-feature-level allows it; there is no way back");
+        store.ifPresentOrElse(
+                it -> addLimits(level, it, messages),
+                () -> messages.add("limits for the memory of the store then begin above its use, which is not known:"
+                        + " repeat this check with the permission read, while a node of this version leads"));
+        if (level >= ETCD_LEVEL && level < SHARES_LEVEL) {
+            messages.add("each etcd key with a lease then is a lock, and needs about 500 bytes and its value more");
+        }
+        if (level >= ZOOKEEPER_LEVEL && level < SHARES_LEVEL) {
+            messages.add("a ZooKeeper lock node with an unknown name is then refused while another protocol is ahead");
+        }
+        return new Finding(
+                "upgrade",
+                Finding.State.NOTE,
+                messages,
+                List.of("read the upgrade steps from level " + level + " on in docs/compatibility.md"));
+    }
+
+    private static void addLimits(int level, LimitInfo store, List<String> messages) {
+        int usedMib = store.used().orElse(0);
+        int limitMib = store.most();
+        if (level < STORE_LIMIT_LEVEL) {
+            limitMib = Math.max(USUAL_STORE_MIB, usedMib + Math.ceilDiv(usedMib, 4));
+            messages.add("the limit store-mib then begins at " + limitMib + ", or higher if all heaps carry more");
+        }
+        if (level < SHARES_LEVEL) {
+            int used = Math.ceilDiv(100 * usedMib, Math.max(1, limitMib));
+            int least = Math.min(100, used + Math.ceilDiv(Math.clamp(100L - used, 0, used), 2));
+            messages.add(
+                    "the store uses " + usedMib + " of " + limitMib + " MiB; data that is no lock is then refused at"
+                            + " about " + Math.max(least, PERCENT_FOR_DATA)
+                            + " % (store-percent-for-data), and one principal at"
+                            + " about " + Math.max(least, PERCENT_PER_PRINCIPAL) + " % (store-percent-per-principal)");
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package io.holdfast.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.client.LimitInfo;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.Limit;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.Test;
+
+/** What an operator reads before the feature level rises. */
+class UpgradeCheckTest {
+    private static String changes(int level, int usedMib) {
+        LimitInfo store = new LimitInfo("store-mib", 160, 160, 1 << 20, OptionalInt.of(usedMib), Optional.empty());
+        return String.join("\n", UpgradeCheck.changes(level, Optional.of(store)).messages());
+    }
+
+    @Test
+    void it_knows_the_changes_of_the_newest_level() {
+        assertThat(UpgradeCheck.NEWEST_LEVEL).isEqualTo(FeatureLevel.NEWEST);
+    }
+
+    @Test
+    void a_small_store_gets_the_usual_limits() {
+        assertThat(changes(4, 1))
+                .contains("store-mib then begins at " + Limit.STORE_MIB.usual() + ",")
+                .contains(Limit.STORE_PERCENT_FOR_DATA.usual() + " % (store-percent-for-data)")
+                .contains(Limit.STORE_PERCENT_PER_PRINCIPAL.usual() + " % (store-percent-per-principal)")
+                .doesNotContain("etcd", "ZooKeeper");
+    }
+
+    @Test
+    void the_limits_of_a_large_store_begin_above_its_use() {
+        assertThat(changes(4, 174)).contains("begins at 218,", "90 % (store-percent-for-data)");
+        assertThat(changes(8, 80))
+                .contains("uses 80 of 160 MiB", "75 % (store-percent-per-principal)", "etcd", "ZooKeeper")
+                .doesNotContain("begins at");
+    }
+
+    @Test
+    void it_says_how_to_learn_the_use_if_the_leader_does_not_report_it() {
+        assertThat(UpgradeCheck.changes(2, Optional.empty()).messages())
+                .anyMatch(it -> it.contains("while a node of this version leads"));
+    }
+}
