@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,6 +72,62 @@ class ManifestsTest {
                     .allSatisfy(it -> assertThat(it.client().toString()).contains(it.id() + "." + service));
         }
         assertThat(configured).containsExactlyInAnyOrderElementsOf(pods);
+    }
+
+    /** The release cea73ef had no file for Kubernetes. */
+    @Test
+    void the_file_can_be_applied_over_that_of_the_last_release() throws IOException {
+        assertThat(fixedFields(CONFIG.resolve("kubernetes/holdfast.yaml")))
+                .containsAllEntriesOf(fixedFields(released("a6bbe697")));
+    }
+
+    /** The selectors of the two releases differ, so no file can be applied over both. */
+    @Test
+    void a_cluster_from_the_first_file_keeps_it_as_the_manual_says() throws Exception {
+        Map<String, JsonNode> present = fixedFields(CONFIG.resolve("kubernetes/holdfast.yaml"));
+        Map<String, JsonNode> changed = fixedFields(released("569ade5"));
+        changed.entrySet().removeIf(it -> it.getValue().equals(present.get(it.getKey())));
+
+        assertThat(changed.keySet()).isNotEmpty().allMatch(field -> field.endsWith("elector"));
+        assertThat(CONFIG.resolveSibling("docs/kubernetes.md")).content().contains("change only its `image`");
+        JsonNode configurations = documents(released("569ade5")).stream()
+                .filter(it -> it.get("kind").asText().equals("ConfigMap"))
+                .findFirst()
+                .orElseThrow();
+        for (Map.Entry<String, JsonNode> file : configurations.get("data").properties()) {
+            Path config = Files.writeString(
+                    folder.resolve(file.getKey()), file.getValue().asText());
+            assertThat(ConfigFile.load(config).node() + ".yaml").isEqualTo(file.getKey());
+        }
+    }
+
+    private static Path released(String release) {
+        return Path.of("src", "test", "resources", "kubernetes-" + release + ".yaml");
+    }
+
+    /** {@return the fields that Kubernetes cannot change, and the selectors that must find the running pods} */
+    private static Map<String, JsonNode> fixedFields(Path file) throws IOException {
+        Map<String, JsonNode> fields = new TreeMap<>();
+        for (JsonNode object : documents(file)) {
+            String name = object.get("kind").asText() + " "
+                    + object.at("/metadata/name").asText();
+            for (String field : List.of(
+                    "selector",
+                    "podSelector",
+                    "clusterIP",
+                    "serviceName",
+                    "podManagementPolicy",
+                    "volumeClaimTemplates")) {
+                fields.put(name + " " + field, object.path("spec").path(field));
+            }
+        }
+        return fields;
+    }
+
+    private static List<JsonNode> documents(Path file) throws IOException {
+        List<JsonNode> documents = new ArrayList<>();
+        new Yaml().loadAll(Files.readString(file)).forEach(it -> documents.add(new ObjectMapper().valueToTree(it)));
+        return documents;
     }
 
     @Test
