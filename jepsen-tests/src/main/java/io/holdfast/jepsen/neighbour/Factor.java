@@ -37,7 +37,7 @@ public enum Factor {
     /** Waiters of one lock. */
     WAITERS(2, "waiters-per-lock"),
     /** MiB of data that is no lock, unless the store refuses it earlier. */
-    STORED_DATA(0, ".*-mib(-per-principal)?|mib-per-principal");
+    STORED_DATA(0, "store-mib|store-percent-.*");
 
     private final int small;
     private final Pattern limits;
