@@ -17,7 +17,9 @@ import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.server.api.LocalCall;
+import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.CallAnswers;
 import io.holdfast.v1.CallServiceGrpc;
@@ -45,6 +47,12 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
      * {@link CallMemory} counts an answer only when it is sent, so few bytes may wait for further ones (invariant I8).
      */
     private static final int MAX_COLLECTED_BYTES = 32 << 10;
+
+    /** A message can have tens of thousands of calls. After this many, other connections have their turn. */
+    static final int CALLS_PER_TURN = 64;
+
+    /** What a call that has not started needs besides its bytes. */
+    private static final int UNSTARTED_CALL_BYTES = 128;
 
     private static final Context.Key<Metadata> HEADERS = Context.key("holdfast-stream-headers");
     private static final Context.Key<Attributes> CONNECTION = Context.key("holdfast-stream-connection");
@@ -102,11 +110,13 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
     private final class Stream implements StreamObserver<Calls> {
         private final ServerCallStreamObserver<CallAnswers> client;
         private final Context context = Context.current();
+        private final Attributes connection = Objects.requireNonNullElse(CONNECTION.get(context), Attributes.EMPTY);
         private final Map<Long, LocalCall<?, ?>> calls = new ConcurrentHashMap<>();
         private final Queue<CallAnswers.Answer> answers = new ArrayDeque<>();
         private long answerBytes;
         private boolean isSendPlanned;
         private boolean isReading = true;
+        private boolean isStarting;
         private boolean isClientDone;
         private boolean isOver;
 
@@ -126,10 +136,43 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
                     call.cancel();
                 }
             }
-            message.getCallsList().forEach(this::start);
-            synchronized (this) {
-                isReading = false;
+            ClientConnectionMemory memory = connection.get(ClientConnectionMemory.KEY);
+            Executor nextTurn = connection.get(GrpcConnections.NEXT_TURN);
+            if (message.getCallsCount() <= CALLS_PER_TURN || memory == null || nextTurn == null) {
+                message.getCallsList().forEach(this::start);
+                endMessage();
+                return;
             }
+            synchronized (this) {
+                isStarting = true;
+            }
+            long bytes = message.getSerializedSize() + (long) UNSTARTED_CALL_BYTES * message.getCallsCount();
+            startInTurns(memory.answers().hold(message.getCallsList(), bytes), 0, nextTurn);
+        }
+
+        private void startInTurns(Counted<List<Calls.Call>> message, int first, Executor nextTurn) {
+            List<Calls.Call> all = message.get().orElse(null);
+            if (all == null || hasEnded()) {
+                message.free(); // the connection or the stream is closed
+                return;
+            }
+            int end = Math.min(all.size(), first + CALLS_PER_TURN);
+            all.subList(first, end).forEach(this::start);
+            if (end < all.size()) {
+                nextTurn.execute(() -> startInTurns(message, end, nextTurn));
+            } else {
+                message.free();
+                endMessage();
+            }
+        }
+
+        private synchronized boolean hasEnded() {
+            return isOver;
+        }
+
+        private synchronized void endMessage() {
+            isStarting = false;
+            isReading = false;
             proceed();
         }
 
@@ -143,7 +186,7 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
             LocalCall<?, ?> call = new LocalCall<>(
                     method,
                     LeaderRouter.withTimeout(context, request.getTimeoutMs()),
-                    Objects.requireNonNullElse(CONNECTION.get(context), Attributes.EMPTY),
+                    connection,
                     new StreamedAnswer(request.getNumber(), this::answer),
                     Runnable::run);
             if (calls.putIfAbsent(request.getNumber(), call) == null) {
@@ -211,7 +254,7 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
                 return;
             }
             if (isClientDone) {
-                if (calls.isEmpty() && answers.isEmpty()) {
+                if (!isStarting && calls.isEmpty() && answers.isEmpty()) {
                     end();
                     client.onCompleted();
                 }

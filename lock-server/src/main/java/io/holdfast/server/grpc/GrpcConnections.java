@@ -13,6 +13,8 @@ import io.netty.channel.ServerChannel;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,9 +22,12 @@ import org.jspecify.annotations.Nullable;
  * unsent responses, so this finds the channel of Netty by its addresses. Thread safe.
  */
 final class GrpcConnections extends ServerTransportFilter {
+    /** Runs a task on the thread of a connection, after that has looked at its sockets. */
+    static final Attributes.Key<Executor> NEXT_TURN = Attributes.Key.create("holdfast-next-turn");
+
     private final ConnectionBuffers answers;
     private final PortCounts counts;
-    private final Map<Ends, ConnectionBuffers.Account> accounts = new ConcurrentHashMap<>();
+    private final Map<Ends, Attributes> accepted = new ConcurrentHashMap<>();
 
     private record Ends(
             @Nullable SocketAddress local, @Nullable SocketAddress remote) {}
@@ -36,13 +41,18 @@ final class GrpcConnections extends ServerTransportFilter {
     ServerChannel acceptFrom(ServerChannel socket) {
         socket.pipeline().addFirst(new ChannelInboundHandlerAdapter() {
             @Override
-            public void channelRead(ChannelHandlerContext context, Object accepted) {
-                Channel client = (Channel) accepted;
+            public void channelRead(ChannelHandlerContext context, Object connection) {
+                Channel client = (Channel) connection;
                 Ends ends = new Ends(client.localAddress(), client.remoteAddress());
-                ConnectionBuffers.Account account = counts.account(client, answers);
-                accounts.put(ends, account);
-                var unused = client.closeFuture().addListener(closed -> accounts.remove(ends, account));
-                context.fireChannelRead(accepted);
+                Attributes attributes = Attributes.newBuilder()
+                        .set(ClientConnectionMemory.KEY, new ClientConnectionMemory(counts.account(client, answers)))
+                        .set(NEXT_TURN, task -> {
+                            var unused = client.eventLoop().schedule(task, 0, TimeUnit.NANOSECONDS);
+                        })
+                        .build();
+                accepted.put(ends, attributes);
+                var unused = client.closeFuture().addListener(closed -> accepted.remove(ends, attributes));
+                context.fireChannelRead(connection);
             }
         });
         return socket;
@@ -50,13 +60,11 @@ final class GrpcConnections extends ServerTransportFilter {
 
     @Override
     public Attributes transportReady(Attributes connection) {
-        ConnectionBuffers.Account account = accounts.get(new Ends(
+        Attributes added = accepted.get(new Ends(
                 connection.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
-        return account == null
+        return added == null
                 ? connection // it is closed already
-                : connection.toBuilder()
-                        .set(ClientConnectionMemory.KEY, new ClientConnectionMemory(account))
-                        .build();
+                : connection.toBuilder().setAll(added).build();
     }
 
     /**

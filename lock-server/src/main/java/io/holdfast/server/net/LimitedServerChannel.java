@@ -86,6 +86,7 @@ public class LimitedServerChannel extends NioServerSocketChannel {
             drop(socket);
             return;
         }
+        connection.config().setRecvByteBufAllocator(new ReadTurns(connection));
         connection.closeFuture().addListener(closed -> forget(socket));
         pipeline().fireChannelRead(connection);
     }

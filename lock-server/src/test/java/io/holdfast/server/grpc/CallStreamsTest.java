@@ -155,6 +155,20 @@ class CallStreamsTest {
     }
 
     @Test
+    void a_stream_does_not_end_between_the_turns_of_a_message_with_many_calls() {
+        int count = 10 * CallStreams.CALLS_PER_TURN + 1;
+        Calls.Builder message = Calls.newBuilder();
+        for (int number = 1; number <= count; number++) {
+            message.addCalls(acquire(number, asking("lock-" + number)));
+        }
+        calls.onNext(message.build());
+        calls.onCompleted();
+
+        assertThat(client.end).succeedsWithin(java.time.Duration.ofMinutes(1)).isEqualTo(Status.OK);
+        assertThat(client.answers).hasSize(count);
+    }
+
+    @Test
     void two_calls_with_the_same_number_end_the_stream() {
         CompletableFuture<Answer<Outcome>> unused = door.store.answerNextLater();
         calls.onNext(Calls.newBuilder()

@@ -1,0 +1,88 @@
+package io.holdfast.server.net;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelConfig;
+
+/**
+ * Limits the bytes that one connection reads before the others of its thread have their turn (invariant I8).
+ *
+ * <p>Netty reads up to 1 MiB in a turn, which can be 10,000 requests. With hundreds of such connections, a renewal
+ * would wait for many seconds. So the more connections are busy, the shorter are their turns.
+ */
+final class ReadTurns extends AdaptiveRecvByteBufAllocator {
+    /** The busy connections share this many bytes in one pass of their thread over its sockets. */
+    static final int PASS_BYTES = 128 << 10;
+
+    /** The shortest turn. A connection that reads this much counts as busy. */
+    static final int MIN_TURN_BYTES = 1 << 10;
+
+    /** The default of Netty for sockets. */
+    private static final int MAX_READS_PER_TURN = 16;
+
+    private static final ThreadLocal<Pass> PASS = ThreadLocal.withInitial(Pass::new);
+
+    private final Channel connection;
+
+    ReadTurns(Channel connection) {
+        this.connection = connection;
+        maxMessagesPerRead(MAX_READS_PER_TURN);
+    }
+
+    /** Counts the busy connections of one thread. */
+    private static final class Pass {
+        int busy;
+        int busyBefore;
+
+        void end() {
+            busyBefore = busy;
+            busy = 0;
+        }
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // Netty has deprecated the type that its own interface returns
+    public Handle newHandle() {
+        return new DelegatingHandle(super.newHandle()) {
+            private int turnBytes;
+            private int readBytes;
+
+            @Override
+            public void reset(ChannelConfig config) {
+                super.reset(config);
+                Pass pass = PASS.get();
+                turnBytes = Math.max(MIN_TURN_BYTES, PASS_BYTES / Math.max(pass.busy + 1, pass.busyBefore));
+                readBytes = 0;
+            }
+
+            @Override
+            public ByteBuf allocate(ByteBufAllocator allocator) {
+                return allocator.ioBuffer(Math.min(guess(), turnBytes - readBytes));
+            }
+
+            @Override
+            public void lastBytesRead(int bytes) {
+                super.lastBytesRead(bytes);
+                readBytes += Math.max(0, bytes);
+            }
+
+            @Override
+            public boolean continueReading() {
+                return readBytes < turnBytes && super.continueReading();
+            }
+
+            @Override
+            public void readComplete() {
+                super.readComplete();
+                if (readBytes >= MIN_TURN_BYTES) {
+                    Pass pass = PASS.get();
+                    if (pass.busy++ == 0) {
+                        connection.eventLoop().execute(pass::end); // tasks run after a pass
+                    }
+                }
+            }
+        };
+    }
+}

@@ -1,0 +1,98 @@
+package io.holdfast.server.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.nio.NioEventLoopGroup;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Uses a real Netty server with one thread. */
+class ReadTurnsTest {
+    private static final int CONNECTIONS = 100;
+
+    /** A socket accepts this much although nobody reads. */
+    private static final int SENT_BYTES = 16 << 10;
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    private final EventLoopGroup thread = new NioEventLoopGroup(1);
+    private final List<Socket> sockets = new ArrayList<>();
+    private final AtomicInteger connected = new AtomicInteger();
+    private final AtomicInteger received = new AtomicInteger();
+    private final AtomicInteger receivedBeforeLastTurn = new AtomicInteger();
+
+    @ChannelHandler.Sharable
+    private final class Counter extends SimpleChannelInboundHandler<ByteBuf> {
+        private final Set<Channel> served = new HashSet<>();
+
+        @Override
+        public void channelActive(ChannelHandlerContext context) {
+            connected.incrementAndGet();
+        }
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
+            if (served.add(context.channel())) {
+                receivedBeforeLastTurn.set(received.get());
+            }
+            received.addAndGet(bytes.readableBytes());
+        }
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+        thread.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+
+    @Test
+    void the_last_of_many_busy_connections_does_not_wait_for_all_bytes_of_the_others() throws IOException {
+        ClientLimits limits = new ClientLimits(Optional.empty(), Optional.empty(), System::nanoTime);
+        Channel server = new ServerBootstrap()
+                .group(thread)
+                .channelFactory(() -> new LimitedServerChannel(CONNECTIONS, ClientLimits.Port.CLIENT, limits))
+                .childHandler(new Counter())
+                .bind(InetAddress.getLoopbackAddress(), 0)
+                .syncUninterruptibly()
+                .channel();
+        int port = ((InetSocketAddress) server.localAddress()).getPort();
+        for (int i = 0; i < CONNECTIONS; i++) {
+            sockets.add(new Socket(InetAddress.getLoopbackAddress(), port));
+        }
+        await().atMost(TIMEOUT).until(() -> connected.get() == CONNECTIONS);
+
+        // On the thread of the server, so that it finds all bytes at once.
+        thread.submit(() -> {
+                    for (Socket socket : sockets) {
+                        socket.getOutputStream().write(new byte[SENT_BYTES]);
+                    }
+                    return true;
+                })
+                .syncUninterruptibly();
+
+        await().atMost(TIMEOUT).until(() -> received.get() == CONNECTIONS * SENT_BYTES);
+        assertThat(receivedBeforeLastTurn).hasValueLessThan(CONNECTIONS * SENT_BYTES / 2);
+    }
+}
