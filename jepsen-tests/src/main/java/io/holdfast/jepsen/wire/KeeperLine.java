@@ -100,12 +100,17 @@ public final class KeeperLine extends PipelinedLine {
 
     @Override
     void read(DataInputStream input) throws IOException {
-        ByteString frame = beginning(input, input.readInt());
+        int length = input.readInt();
+        input.mark(Integer.BYTES);
+        if (input.readInt() == NOTIFICATION_XID) {
+            input.skipNBytes(length - (long) Integer.BYTES);
+            return;
+        }
+        input.reset();
+        ByteString frame = beginning(input, length);
         if (hasSession) {
-            ReplyHeader header = header(frame);
-            if (header.getXid() != NOTIFICATION_XID) {
-                answer(header.getErr() != 0 && header.getErr() != Code.NONODE.intValue(), frame);
-            }
+            int error = header(frame).getErr();
+            answer(error != 0 && error != Code.NONODE.intValue(), frame);
             return;
         }
         ConnectResponse reply = new ConnectResponse();

@@ -32,12 +32,13 @@ final class FrameOutput {
     /** About this much is given to Netty at once, so that the progress of a slow client shows. */
     private static final int CHUNK_BYTES = 16 << 10;
 
-    /** After this many chunks, the other connections of the thread have their turn. */
-    private static final int CHUNKS_PER_TURN = 4;
-
     private final Channel channel;
     private final ConnectionLimits limits;
+    private final OutputTurns turns;
     private final LongSupplier nanoTime;
+
+    /** Whether the last chunk has left frames behind. Only the thread of the connection uses it. */
+    private boolean hasBacklog;
 
     // This object's lock guards the fields below.
     private final Deque<Counted<FrameSelection>> frames = new ArrayDeque<>();
@@ -52,7 +53,8 @@ final class FrameOutput {
     private long renewedNanos;
     private long timeoutNanos = Long.MAX_VALUE;
 
-    FrameOutput(Channel channel, ConnectionLimits limits, LongSupplier nanoTime) {
+    FrameOutput(Channel channel, ConnectionLimits limits, OutputTurns turns, LongSupplier nanoTime) {
+        this.turns = turns;
         this.channel = channel;
         this.limits = limits;
         this.nanoTime = nanoTime;
@@ -168,7 +170,13 @@ final class FrameOutput {
     synchronized void flushLater() {
         if (!isFlushScheduled) {
             isFlushScheduled = true;
-            later(this::flush);
+            later(() -> {
+                if (hasBacklog) {
+                    turns.add(this::flush);
+                } else {
+                    flush();
+                }
+            });
         }
     }
 
@@ -176,13 +184,11 @@ final class FrameOutput {
         synchronized (this) {
             isFlushScheduled = false;
         }
-        boolean hasMore = true;
-        for (int chunks = 0; hasMore && channel.isWritable(); chunks++) {
-            if (chunks == CHUNKS_PER_TURN) {
+        if (channel.isWritable()) {
+            hasBacklog = writeChunk();
+            if (hasBacklog) {
                 flushLater();
-                return;
             }
-            hasMore = writeChunk();
         }
     }
 

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -39,6 +40,7 @@ final class KeeperConnections implements OpenDoor {
     final LongSupplier nanoTime;
 
     private final Set<FrameOutput> open = ConcurrentHashMap.newKeySet();
+    private final Map<Executor, OutputTurns> turnsByThread = new ConcurrentHashMap<>();
 
     /** The connections that have asked for a session, by its id. The lists never change. */
     private final Map<Long, List<KeeperConnection>> bySession = new ConcurrentHashMap<>();
@@ -53,7 +55,8 @@ final class KeeperConnections implements OpenDoor {
     @Override
     public void serve(Channel channel, DoorClient client) {
         client.replyInLogOrder();
-        FrameOutput output = new FrameOutput(channel, client.limits(), nanoTime);
+        OutputTurns turns = turnsByThread.computeIfAbsent(channel.eventLoop(), OutputTurns::new);
+        FrameOutput output = new FrameOutput(channel, client.limits(), turns, nanoTime);
         open.add(output);
         var unused = channel.closeFuture().addListener(closed -> open.remove(output));
         channel.config().setWriteBufferWaterMark(OUTPUT);
