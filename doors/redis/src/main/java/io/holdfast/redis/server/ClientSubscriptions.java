@@ -96,7 +96,7 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
 
     void subscribe(String command, List<String> words, boolean isPattern) {
         for (String name : words.subList(1, words.size())) {
-            bytes += (isPattern ? patterns : channels).add(name) ? ClientConnection.NAME_BYTES + name.length() : 0;
+            bytes += (isPattern ? patterns : channels).add(name) ? bytesOf(name, isPattern) : 0;
             subscriptions.add(isPattern, name, this);
             confirm(command, bulk(name));
         }
@@ -106,13 +106,18 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
         Set<String> names = isPattern ? patterns : channels;
         List<String> left = words.size() > 1 ? words.subList(1, words.size()) : List.copyOf(names);
         for (String name : left) {
-            bytes -= names.remove(name) ? ClientConnection.NAME_BYTES + name.length() : 0;
+            bytes -= names.remove(name) ? bytesOf(name, isPattern) : 0;
             subscriptions.remove(isPattern, name, this);
             confirm(command, bulk(name));
         }
         if (left.isEmpty()) {
             confirm(command, RedisReply.NULL);
         }
+    }
+
+    /** A pattern also has its prefix in the index. */
+    private static long bytesOf(String name, boolean isPattern) {
+        return (isPattern ? 2L : 1L) * ClientConnection.NAME_BYTES + name.length();
     }
 
     private void confirm(String command, RedisReply channel) {

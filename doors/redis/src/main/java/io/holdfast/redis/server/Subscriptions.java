@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  */
 public final class Subscriptions {
     private final Map<String, Set<Subscriber>> byChannel = new ConcurrentHashMap<>();
-    private final Map<String, Set<Subscriber>> byPattern = new ConcurrentHashMap<>();
+    private final PatternIndex<Subscriber> byPattern = new PatternIndex<>();
     private final Map<String, Set<Runnable>> lockWaits = new ConcurrentHashMap<>();
     private final Map<String, Runnable> elementWaits = new ConcurrentHashMap<>();
     final TrackedKeys tracking = new TrackedKeys();
@@ -37,7 +37,7 @@ public final class Subscriptions {
      * and subscribe again.
      */
     public void messagesLost() {
-        Stream.concat(byChannel.values().stream(), byPattern.values().stream())
+        Stream.concat(byChannel.values().stream(), byPattern.subscribers())
                 .flatMap(Set::stream)
                 .forEach(Subscriber::messagesLost);
         tracking.messagesLost();
@@ -69,7 +69,9 @@ public final class Subscriptions {
     public void publish(String channel, String text) {
         SharedBytes shared = new SharedBytes((long) channel.length() + text.length());
         byChannel.getOrDefault(channel, Set.of()).forEach(subscriber -> subscriber.receive(channel, text, shared));
-        byPattern.forEach((pattern, subscribers) -> {
+        for (Map.Entry<String, Set<Subscriber>> entry : byPattern.candidates(channel)) {
+            String pattern = entry.getKey();
+            Set<Subscriber> subscribers = entry.getValue();
             try {
                 if (GlobPattern.matches(pattern, channel, Budget.strict())) {
                     subscribers.forEach(subscriber -> subscriber.receiveByPattern(pattern, channel, text, shared));
@@ -77,7 +79,7 @@ public final class Subscriptions {
             } catch (OverBudgetException e) {
                 subscribers.forEach(Subscriber::messagesLost);
             }
-        });
+        }
     }
 
     /** {@return whether a connection needs the messages of the keyspace} */
@@ -119,7 +121,7 @@ public final class Subscriptions {
     long count(String channel) {
         long count = byChannel.getOrDefault(channel, Set.of()).size();
         Budget budget = Budget.strict();
-        for (Map.Entry<String, Set<Subscriber>> entry : byPattern.entrySet()) {
+        for (Map.Entry<String, Set<Subscriber>> entry : byPattern.candidates(channel)) {
             try {
                 count += GlobPattern.matches(entry.getKey(), channel, budget)
                         ? entry.getValue().size()
@@ -132,7 +134,11 @@ public final class Subscriptions {
     }
 
     void add(boolean pattern, String name, Subscriber subscriber) {
-        add(pattern ? byPattern : byChannel, name, subscriber);
+        if (pattern) {
+            byPattern.add(name, subscriber);
+        } else {
+            add(byChannel, name, subscriber);
+        }
     }
 
     private static <T> void add(Map<String, Set<T>> all, String name, T one) {
@@ -144,7 +150,11 @@ public final class Subscriptions {
     }
 
     void remove(boolean pattern, String name, Subscriber subscriber) {
-        remove(pattern ? byPattern : byChannel, name, subscriber);
+        if (pattern) {
+            byPattern.remove(name, subscriber);
+        } else {
+            remove(byChannel, name, subscriber);
+        }
     }
 
     private static <T> void remove(Map<String, Set<T>> all, String name, T one) {
