@@ -102,6 +102,16 @@ public final class HttpDoor implements AutoCloseable {
     public static HttpDoor start(
             Options options, List<ServerServiceDefinition> services, StatusPages statusPages, DoorSecurity security)
             throws IOException {
+        return start(options, services, statusPages, security, new ConnectionBuffers(MAX_BUFFER_BYTES));
+    }
+
+    static HttpDoor start(
+            Options options,
+            List<ServerServiceDefinition> services,
+            StatusPages statusPages,
+            DoorSecurity security,
+            ConnectionBuffers unsent)
+            throws IOException {
         EventLoopGroup threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory("holdfast-http", true));
         ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor();
         ExecutorService largeBodyParser =
@@ -119,7 +129,6 @@ public final class HttpDoor implements AutoCloseable {
                         Math.max(MAX_BUFFER_BYTES, 2L * options.maxRequestBytes())),
                 new AtomicLong(),
                 new AtomicReference<>());
-        ConnectionBuffers unsent = new ConnectionBuffers(MAX_BUFFER_BYTES);
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(threads)
                 .channelFactory(() -> new LimitedServerChannel(

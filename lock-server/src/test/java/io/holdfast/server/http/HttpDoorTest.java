@@ -12,6 +12,7 @@ import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.grpc.TestDoor;
@@ -19,6 +20,7 @@ import io.holdfast.server.health.Health;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.StatusPages;
+import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.proposer.NoAnswerException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,6 +34,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -50,10 +53,13 @@ class HttpDoorTest {
     private static final int MAX_BODY = 64 << 10;
     private static final String RELEASE = "{\"owner\": {\"id\": \"A\"}, \"name\": \"a\"}";
 
+    private static final int MAX_UNSENT = 32 << 20;
+
     @TempDir
     Path folder;
 
     private Duration requestTimeout = Duration.ofMinutes(5);
+    private final ConnectionBuffers unsent = new ConnectionBuffers(MAX_UNSENT);
     private TestDoor grpc;
     private HttpDoor door;
 
@@ -70,7 +76,8 @@ class HttpDoorTest {
                 new HttpDoor.Options(new HostPort("127.0.0.1", 0), MAX_CONNECTIONS, MAX_BODY, requestTimeout),
                 grpc.door.localServices(),
                 new StatusPages(new NodeMetrics(), () -> health),
-                security);
+                security,
+                unsent);
     }
 
     /** Only the tests of the request timeout have a short one, so that the others do not depend on speed. */
@@ -445,6 +452,51 @@ class HttpDoorTest {
 
             assertThat(new String(slow.getInputStream().readAllBytes(), UTF_8).split("HTTP/1.1 200 ", -1))
                     .hasSize(42);
+        }
+    }
+
+    /** {@return the accounts of connections that fill the memory together, although each has little of it} */
+    private List<ConnectionBuffers.Account> fillMemory(int freeBytes) {
+        int each = 16 << 10;
+        List<ConnectionBuffers.Account> others = IntStream.range(0, (MAX_UNSENT - freeBytes) / each)
+                .mapToObj(i -> unsent.open(() -> {}))
+                .toList();
+        others.forEach(it -> it.add(each));
+        return others;
+    }
+
+    @Test
+    void a_large_answer_is_refused_while_memory_is_full_and_a_small_one_is_not() throws IOException {
+        holdLargeValues(2);
+        List<ConnectionBuffers.Account> others = fillMemory(32 << 10);
+
+        assertThat(get("/v1/locks")).startsWith("HTTP/1.1 503 ");
+        assertThat(get("/v1/lock?name=free")).startsWith("HTTP/1.1 200 ");
+        assertThat(others).noneMatch(ConnectionBuffers.Account::isClosed);
+    }
+
+    @Test
+    @Tag("slow")
+    void unread_answers_count_until_the_limit_closes_their_connection() throws IOException {
+        holdLargeValues(8);
+        LongAdder closed = DoorSecurity.NONE
+                .access()
+                .limits()
+                .counts(ClientLimits.Port.HTTP)
+                .tooSlow();
+        long closedBefore = closed.sum();
+        try (Socket slow = connect()) {
+            write(slow, "GET /v1/locks HTTP/1.1\r\nHost: localhost\r\n\r\n".repeat(500));
+
+            await().atMost(Duration.ofMinutes(1)).until(() -> {
+                if (unsent.bytes() > 100_000) {
+                    fillMemory(0).forEach(ConnectionBuffers.Account::close);
+                }
+                return closed.sum() > closedBefore;
+            });
+
+            assertThat(unsent.bytes()).isZero();
+            assertThat(get("/v1/locks")).startsWith("HTTP/1.1 200 ");
         }
     }
 
