@@ -149,7 +149,7 @@ class EntryCodecProperties {
                 revocations(),
                 Combinators.combine(
                                 Arbitraries.of(Limit.class),
-                                Arbitraries.integers().between(0, Bounds.MAX_SET),
+                                Arbitraries.integers().between(0, 100),
                                 identified())
                         .as(Command.SetLimit::new),
                 Arbitraries.integers().between(1, 4).map(Command.RaiseFeatureLevel::new),

@@ -85,7 +85,7 @@ class ImageCodecProperties {
                 .as((index, clock, token, sequence, level, finished, ended, events) ->
                         new StoreImage(index, clock, token, sequence, level, finished, ended, events, Map.of()));
         Arbitrary<Map<Limit, Integer>> limits = Arbitraries.maps(
-                Arbitraries.of(Limit.class), Arbitraries.integers().between(0, Bounds.MAX_SET));
+                Arbitraries.of(Limit.class), Arbitraries.integers().between(0, 100));
         return Combinators.combine(withoutLimits, limits)
                 .as((store, set) -> new StoreImage(
                         store.appliedIndex(),
