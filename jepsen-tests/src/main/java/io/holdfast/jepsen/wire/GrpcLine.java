@@ -73,7 +73,7 @@ public final class GrpcLine extends PipelinedLine {
 
     @Override
     void greet(Duration timeout) throws IOException {
-        output().writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+        output().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII));
         ByteBuffer setting =
                 ByteBuffer.allocate(6).putShort((short) INITIAL_WINDOW).putInt(LARGE_WINDOW);
         frame(SETTINGS, 0, 0, ByteString.copyFrom(setting.flip()));
