@@ -225,6 +225,19 @@ final class OperatorsIT {
                     .startsWith("holdfast: nothing was restored: ")
                     .contains("confirm with --force-new-epoch");
         });
+        Path ofTwo = Files.writeString(
+                folder.resolve("two.yaml"),
+                ConfigText.of(
+                        "next",
+                        "n1",
+                        folder.resolve("new"),
+                        List.of(fresh, new MemberConfig("n2", FreePort.next(), FreePort.next()))));
+        assertThat(CommandLineRun.of("restore", backup.toString(), "--config", ofTwo.toString(), "--force-new-epoch"))
+                .satisfies(it -> {
+                    assertThat(it.code()).isEqualTo(2);
+                    assertThat(it.err())
+                            .contains(" restore " + backup + " --config " + ofTwo + " --force-new-epoch --epoch 1");
+                });
         String[] confirmed = {"restore", backup.toString(), "--config", config.toString(), "--force-new-epoch"};
         assertThat(CommandLineRun.of(confirmed).out())
                 .startsWith("restored   n1 of cluster next, in " + folder.resolve("new") + "\nfrom       " + backup)

@@ -22,8 +22,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -134,7 +136,18 @@ final class BackupFiles {
         });
     }
 
-    static ExitCode restore(Path backup, Path config, boolean isConfirmed, OptionalLong epoch, OutputOptions output) {
+    /**
+     * Restores a backup.
+     *
+     * @param typed returns the command line of the user with further arguments
+     */
+    static ExitCode restore(
+            Path backup,
+            Path config,
+            boolean isConfirmed,
+            OptionalLong epoch,
+            Function<List<String>, String> typed,
+            OutputOptions output) {
         return with(backup, () -> {
             try {
                 ServerConfig node = ConfigFile.loadWithoutNode(config);
@@ -146,7 +159,10 @@ final class BackupFiles {
                 BackupRestorer.Restored restored = BackupRestorer.run(backup, node, epoch);
                 return output.print(json(backup, node, restored), text(backup, node, restored));
             } catch (RestoreEpoch.BadEpochException e) {
-                throw CommandFailure.usage("epoch", "nothing was restored: " + e.getMessage());
+                String command = epoch.isPresent()
+                        ? ""
+                        : ". On this host: " + typed.apply(List.of("--epoch", Long.toString(e.presentEpoch())));
+                throw CommandFailure.usage("epoch", "nothing was restored: " + e.getMessage() + command);
             } catch (ConfigException | StartException e) {
                 throw CommandFailure.usage("config", String.valueOf(e.getMessage()));
             }
@@ -182,13 +198,8 @@ final class BackupFiles {
                 + "\nnext       "
                 + (others.isEmpty()
                         ? "start the node"
-                        : "restore " + others + " from the same file" + sameEpoch(restored) + ", then start all nodes");
-    }
-
-    private static String sameEpoch(BackupRestorer.Restored restored) {
-        return restored.epoch().isPresent()
-                ? " with --epoch " + restored.epoch().getAsLong()
-                : "";
+                        : "restore " + others + " from the same file with --epoch " + restored.epoch()
+                                + ", then start all nodes");
     }
 
     private static Optional<String> warning(BackupRestorer.Restored restored) {
@@ -212,7 +223,7 @@ final class BackupFiles {
                                 .put("createdAt", restored.backup().createdAt()))
                 .put("index", restored.index())
                 .put("clusterId", restored.clusterId())
-                .put("epoch", restored.epoch().orElse(0))
+                .put("epoch", restored.epoch())
                 .put("warning", warning(restored).orElse(""))
                 .put("accessWarning", ACCESS_WARNING)
                 .put("digest", facts.digest());

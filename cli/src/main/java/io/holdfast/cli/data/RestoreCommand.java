@@ -2,14 +2,17 @@ package io.holdfast.cli.data;
 
 import io.holdfast.cli.options.OutputOptions;
 import io.holdfast.cli.output.ExitCode;
+import io.holdfast.cli.output.ShellWords;
 import java.nio.file.Path;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code holdfast restore}. */
 @Command(
@@ -20,13 +23,16 @@ import picocli.CommandLine.Parameters;
             "Run it once for each member, with its own --config and the same FILE and --epoch; then start all nodes. The data folder must be empty.",
             "Make sure that no node of the old cluster runs or will run again: both clusters would grant the same locks.",
             "Changes after the backup are lost: locks that were released since then are held until their leases expire, and removed principals and access tokens work again.",
-            "With a new --epoch for each restore, or for a single node, new fencing tokens are greater than all earlier ones. Otherwise they repeat those of an earlier restore of the same backup.",
+            "A cluster of several nodes needs a new --epoch for each restore, so that new fencing tokens are greater than all earlier ones.",
             "Exit code: 0 restored, 1 the backup is damaged or from a newer version, 2 bad configuration, data folder, epoch or confirmation.",
             "",
             "Examples:",
             "  holdfast restore locks.zip --config n1.yaml --force-new-epoch --epoch $EPOCH"
         })
 public final class RestoreCommand implements Callable<ExitCode> {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
     @Mixin
     private OutputOptions output = new OutputOptions();
 
@@ -50,6 +56,11 @@ public final class RestoreCommand implements Callable<ExitCode> {
     @Override
     public ExitCode call() {
         return BackupFiles.restore(
-                file, config, isConfirmed, epoch == null ? OptionalLong.empty() : OptionalLong.of(epoch), output);
+                file,
+                config,
+                isConfirmed,
+                epoch == null ? OptionalLong.empty() : OptionalLong.of(epoch),
+                more -> ShellWords.typed(spec, more),
+                output);
     }
 }

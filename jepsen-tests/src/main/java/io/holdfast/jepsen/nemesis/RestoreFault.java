@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +38,8 @@ final class RestoreFault implements Nemesis {
             throw new IllegalStateException("interrupted before the restore", e);
         }
         return new Fault("all nodes lose their disks and are restored from a backup", () -> {
-            targets.cluster().nodes().forEach(node -> node.restore(file));
+            Instant epoch = Instant.now();
+            targets.cluster().nodes().forEach(node -> node.restore(file, epoch));
             targets.requireCaughtUp();
             String after = clusterId(targets);
             return after.equals(before) ? "" : "the id of the cluster changed from " + before + " to " + after;

@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -124,10 +125,11 @@ public final class NodeProcess extends ManagedProcess {
     }
 
     /** Replaces its data by a backup, with the command of the product. It must not be running. */
-    public void restore(Path backup) {
+    public void restore(Path backup, Instant epoch) {
         wipe();
         List<String> line = new ArrayList<>(command.subList(0, command.lastIndexOf("server")));
         line.addAll(List.of("restore", backup.toString(), "--config", config().toString(), "--force-new-epoch"));
+        line.addAll(List.of("--epoch", Long.toString(epoch.getEpochSecond())));
         Path output = folder.resolve("restore.log");
         try {
             Process restore = new ProcessBuilder(line)

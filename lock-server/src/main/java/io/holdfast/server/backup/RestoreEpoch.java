@@ -14,12 +14,12 @@ import java.util.OptionalLong;
  * Tokens stay positive until the year 2242. All members must start at the same index, so in a cluster of several nodes
  * the operator gives the time.
  *
- * @param seconds the epoch, as a Unix time; empty if the index follows from the backup alone
+ * @param seconds the epoch, as a Unix time
  * @param indexesAhead by how many log indexes the state of the backup moves up
  */
-public record RestoreEpoch(OptionalLong seconds, long indexesAhead) {
-    /** The distance without an epoch. A cluster that commits 10,000 entries a second needs 19 days for it. */
-    public static final long FIXED_DISTANCE = 1L << 34;
+public record RestoreEpoch(long seconds, long indexesAhead) {
+    /** The least distance from a backup without an epoch. Older versions used it if they got no epoch. */
+    private static final long FIXED_DISTANCE = 1L << 34;
 
     private static final long INDEXES_PER_SECOND = 1L << 14;
 
@@ -33,8 +33,16 @@ public record RestoreEpoch(OptionalLong seconds, long indexesAhead) {
     public static final class BadEpochException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        private BadEpochException(String message) {
-            super(message);
+        private final long presentEpoch;
+
+        private BadEpochException(String problem, Instant now) {
+            super(problem + advice(now));
+            presentEpoch = now.getEpochSecond();
+        }
+
+        /** {@return the epoch that the message recommends} */
+        public long presentEpoch() {
+            return presentEpoch;
         }
     }
 
@@ -54,38 +62,33 @@ public record RestoreEpoch(OptionalLong seconds, long indexesAhead) {
         // The index of such a backup follows the clock. A fixed distance would overtake the epoch of a later restore.
         boolean hasEpoch = backupIndex > created * INDEXES_PER_SECOND / 2;
         if (given.isEmpty() && members > 1) {
-            if (hasEpoch) {
-                throw new BadEpochException(
-                        "the cluster of this backup was itself restored with an epoch, so this restore needs one too: "
-                                + advice(now));
-            }
-            return new RestoreEpoch(given, FIXED_DISTANCE);
+            throw new BadEpochException(
+                    "a restore to " + members + " members needs an epoch, because it could otherwise"
+                            + " repeat the fencing tokens of an earlier restore: ",
+                    now);
         }
         long epoch = given.orElse(now.getEpochSecond());
         if (epoch > now.plus(MAX_AHEAD).getEpochSecond()) {
-            throw new BadEpochException("the epoch " + epoch + " is in the future: " + advice(now));
+            throw new BadEpochException("the epoch " + epoch + " is in the future: ", now);
         }
         if (epoch < created && (given.isPresent() || hasEpoch)) {
-            throw new BadEpochException("the epoch " + epoch + " is earlier than the backup, which was made at "
-                    + created + " (" + createdAt + "): check the clock of this host, and " + advice(now));
+            throw new BadEpochException(
+                    "the epoch " + epoch + " is earlier than the backup, which was made at " + created + " ("
+                            + createdAt + "): check the clock of this host, and ",
+                    now);
         }
         long aheadOfClock = Math.max(0, backupIndex - created * INDEXES_PER_SECOND);
         long index = (epoch + 1) * INDEXES_PER_SECOND + aheadOfClock;
-        return new RestoreEpoch(
-                OptionalLong.of(epoch), hasEpoch ? index - backupIndex : Math.max(FIXED_DISTANCE, index - backupIndex));
+        return new RestoreEpoch(epoch, hasEpoch ? index - backupIndex : Math.max(FIXED_DISTANCE, index - backupIndex));
     }
 
     /** {@return when a restore with this epoch repeats tokens, and the remedy; empty if the epoch is recent} */
-    public static Optional<String> warning(OptionalLong epoch, Instant now) {
-        String remedy =
-                ", fencing tokens will be repeated. In that case, or if you are not sure, empty the data folder,"
-                        + " repeat this command and " + advice(now);
-        if (epoch.isEmpty()) {
-            return Optional.of("if any backup of this cluster was restored since this one was made" + remedy);
-        }
-        Instant time = Instant.ofEpochSecond(epoch.getAsLong());
+    public static Optional<String> warning(long epoch, Instant now) {
+        Instant time = Instant.ofEpochSecond(epoch);
         return time.isBefore(now.minus(MAX_USUAL_AGE))
-                ? Optional.of("the epoch is " + time + ". If an earlier restore had this epoch or a later one" + remedy)
+                ? Optional.of("the epoch is " + time + ". If an earlier restore had this epoch or a later one, fencing"
+                        + " tokens will be repeated. In that case, or if you are not sure, empty the data folder,"
+                        + " repeat this command and " + advice(now))
                 : Optional.empty();
     }
 

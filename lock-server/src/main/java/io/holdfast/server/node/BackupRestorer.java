@@ -51,10 +51,10 @@ public final class BackupRestorer {
      *
      * @param backup the description of the backup
      * @param index the log index after which the new cluster continues
-     * @param epoch the epoch; empty if another restore of this backup can repeat the tokens of this one
+     * @param epoch the epoch, as a Unix time
      * @param clusterId the id of the new cluster, which must be the same on all members
      */
-    public record Restored(BackupManifest backup, long index, OptionalLong epoch, String clusterId) {}
+    public record Restored(BackupManifest backup, long index, long epoch, String clusterId) {}
 
     /**
      * Restores a backup. If this fails, the data folder is empty again.

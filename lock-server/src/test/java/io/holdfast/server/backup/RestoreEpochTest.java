@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.server.backup.RestoreEpoch.BadEpochException;
 import java.time.Instant;
+import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
@@ -28,14 +29,12 @@ class RestoreEpochTest {
 
     @Test
     void each_restore_starts_after_all_earlier_clusters_whichever_backup_it_uses() throws BadEpochException {
-        long withoutEpoch =
-                INDEX + choose(OptionalLong.empty(), INDEX, MADE, 3, MADE + 50).indexesAhead();
+        long withoutEpoch = INDEX + (1L << 34); // as older versions restored
         long first = start(INDEX, MADE, MADE + 100);
         long sameFile = start(INDEX, MADE, MADE + 200);
         long ofRestoredCluster = start(sameFile + 50 * RATE, MADE + 250, MADE + 300);
         long firstFileAgain = start(INDEX, MADE, MADE + 400);
 
-        assertThat(withoutEpoch).isEqualTo(INDEX + (1L << 34));
         assertThat(first).isGreaterThan(withoutEpoch + 50 * RATE);
         assertThat(sameFile).isGreaterThan(first + 100 * RATE);
         assertThat(ofRestoredCluster).isGreaterThan(sameFile + 100 * RATE);
@@ -56,21 +55,20 @@ class RestoreEpochTest {
     }
 
     @Test
-    void several_nodes_need_an_epoch_for_the_backup_of_a_cluster_that_has_one() throws BadEpochException {
-        long index = start(INDEX, MADE, MADE);
-
-        assertThatThrownBy(() -> choose(OptionalLong.empty(), index, MADE + 5, 3, MADE + 9))
-                .hasMessageContaining("add --epoch " + (MADE + 9));
+    void several_nodes_need_an_epoch() throws BadEpochException {
+        for (long index : List.of(INDEX, start(INDEX, MADE, MADE))) {
+            assertThatThrownBy(() -> choose(OptionalLong.empty(), index, MADE + 5, 3, MADE + 9))
+                    .hasMessageContaining("add --epoch " + (MADE + 9));
+        }
     }
 
     @Test
-    void a_missing_or_old_epoch_gets_a_warning_that_names_the_present_one() {
+    void an_old_epoch_gets_a_warning_that_names_the_present_one() {
         Instant now = Instant.ofEpochSecond(MADE + 601);
 
-        assertThat(RestoreEpoch.warning(OptionalLong.of(MADE + 1), now)).isEmpty();
-        assertThat(RestoreEpoch.warning(OptionalLong.of(MADE), now).orElse(""))
+        assertThat(RestoreEpoch.warning(MADE + 1, now)).isEmpty();
+        assertThat(RestoreEpoch.warning(MADE, now).orElse(""))
                 .contains("an earlier restore had this epoch", "--epoch " + (MADE + 601));
-        assertThat(RestoreEpoch.warning(OptionalLong.empty(), now).orElse("")).contains("--epoch " + (MADE + 601));
     }
 
     @Test
