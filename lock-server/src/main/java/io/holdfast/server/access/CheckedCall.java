@@ -3,6 +3,7 @@ package io.holdfast.server.access;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -25,6 +26,9 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
     private @Nullable Object request;
     private ServerCall.@Nullable Listener<Q> handler;
     private boolean isClosed;
+
+    /** Why a message was held back. No later one is sent, and {@link #recheck} ends the call. */
+    private @Nullable RuntimeException withdrawal;
 
     CheckedCall(ServerCall<Q, A> call, AccessControl access, Metadata headers, Caller caller, AccessPolicy policy) {
         super(call);
@@ -94,6 +98,9 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
                 return;
             }
             try {
+                if (withdrawal != null) {
+                    throw withdrawal;
+                }
                 caller = identifyAgain();
                 rule.require(caller, request);
                 return;
@@ -111,10 +118,20 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
 
     @Override
     public synchronized void sendMessage(A response) {
-        if (!isClosed) {
+        if (!isClosed && (getMethodDescriptor().getType() == MethodType.UNARY || isStillPermitted())) {
             super.sendMessage(
                     caller.isForwarded() || caller.isAdministrator() ? response : OwnerPrivacy.hide(response, request));
         }
+    }
+
+    /** The timer for {@link #recheck} can come after newer events, for example after a pause of this process. */
+    private boolean isStillPermitted() {
+        try {
+            var unused = confirm();
+        } catch (RuntimeException e) {
+            withdrawal = e;
+        }
+        return withdrawal == null;
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.holdfast.core.model.Position;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -166,8 +167,11 @@ final class EventBuffer {
         return read;
     }
 
-    /** {@return the sequence of the first event at this position or after it} */
-    synchronized long sequenceOf(EventPosition position) {
+    /** {@return the sequence of the first event at this position or after it; empty if it may have been dropped} */
+    synchronized OptionalLong sequenceOf(EventPosition position) {
+        if (position.logIndex() <= completeAfter) {
+            return OptionalLong.empty();
+        }
         long low = first;
         long high = next;
         while (low < high) {
@@ -178,7 +182,7 @@ final class EventBuffer {
                 high = middle;
             }
         }
-        return low;
+        return OptionalLong.of(low);
     }
 
     /**

@@ -4,6 +4,7 @@ import io.holdfast.server.watch.EventBuffer.Extent;
 import io.holdfast.server.watch.WatcherGroups.Group;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -88,7 +89,12 @@ final class Fanout {
             return;
         }
         notStarted.remove(watcher);
-        watcher.cursor = Math.min(seen, buffer.sequenceOf(start));
+        OptionalLong sequence = buffer.sequenceOf(start);
+        if (sequence.isEmpty()) {
+            end(watcher, new WatchEnd.TooOld(buffer.extent().completeAfter() + 1));
+            return;
+        }
+        watcher.cursor = Math.min(seen, sequence.getAsLong());
         join(watcher);
         pump(watcher);
     }
