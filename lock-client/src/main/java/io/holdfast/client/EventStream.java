@@ -151,7 +151,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
         if (present == null) {
             if (!hasBegun) {
                 // The response names all members, for the case that the configured nodes fail later.
-                var unused = router.leaseTime(router.timeout());
+                router.findNode(router.timeout());
             }
             List<String> all = router.endpoints();
             endpoint = all.get(Math.floorMod(nextNode, all.size()));

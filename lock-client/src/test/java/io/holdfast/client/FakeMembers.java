@@ -11,6 +11,7 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.v1.AddMemberRequest;
 import io.holdfast.v1.AddMemberResponse;
+import io.holdfast.v1.AnswerHeader;
 import io.holdfast.v1.BackupEnd;
 import io.holdfast.v1.BackupFacts;
 import io.holdfast.v1.BackupRequest;
@@ -45,6 +46,9 @@ import java.util.function.Consumer;
  * received it.
  */
 public final class FakeMembers implements Endpoints {
+    /** The lease time in answers of the leader. */
+    public static final long LEASE_TIME_OF_LEADER = 90_000_000_000L;
+
     /** An endpoint without a node. */
     public static final String DEAD = "dead:1";
 
@@ -55,6 +59,9 @@ public final class FakeMembers implements Endpoints {
 
     /** The members, sorted by id. Other nodes also run. */
     public final List<Member> members = Collections.synchronizedList(new ArrayList<>());
+
+    /** Whether the nodes report that they have not caught up. */
+    public volatile boolean isCatchingUp;
 
     /** The name of the cluster. */
     public volatile String cluster = "";
@@ -139,7 +146,7 @@ public final class FakeMembers implements Endpoints {
                             .setNodeId(id)
                             .setLeaderId("n1")
                             .setLeaderReady(leads)
-                            .setServing(true)
+                            .setServing(!isCatchingUp)
                             .setRole(leads ? Role.LEADER : Role.FOLLOWER)
                             .setAppliedIndex(appliedIndex)
                             .addAllMembers(members)
@@ -154,6 +161,7 @@ public final class FakeMembers implements Endpoints {
                             .addAllMembers(members)
                             .setLeaderId("n1")
                             .setTerm(3)
+                            .setHeader(AnswerHeader.newBuilder().setNodeId("n1").setLeaseTime(LEASE_TIME_OF_LEADER))
                             .build());
         }
 

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
-import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.Owner;
@@ -23,6 +22,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -247,7 +247,7 @@ class PortContractIT {
 
         NodeProcess node = single.nodes().leader();
         node.kill();
-        node.restore(backup);
+        node.restore(backup, Instant.now());
         single.nodes().heal();
 
         return eachPort(
@@ -376,15 +376,7 @@ class PortContractIT {
                     .ignoreExceptions()
                     .untilAsserted(() ->
                             new Socket(clients.login().host(), clients.login().port()).close());
-            try {
-                assertThat(connect(port, clients.login()).tryLock(freshName())).isPresent();
-            } catch (HoldfastException.TooLate e) {
-                // The limit of the Java client that docs/ports.md names. The node has caught up by now.
-                assertThat(e.mayHaveTakenEffect())
-                        .as("after a late first attempt")
-                        .isTrue();
-                assertThat(connect(port, clients.login()).tryLock(freshName())).isPresent();
-            }
+            assertThat(connect(port, clients.login()).tryLock(freshName())).isPresent();
 
             assertThat(clients.holder().isLost()).as("the holder has given up").isFalse();
             assertThat(clients.waiter()).isNotDone();

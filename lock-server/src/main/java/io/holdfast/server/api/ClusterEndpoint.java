@@ -211,6 +211,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
                             .addAllMembers(members(view.members()))
                             .setLeaderId(view.leaderId().orElse(""))
                             .setTerm(view.term())
+                            .setHeader(responses.header(answer))
                             .build();
                 });
     }

@@ -15,6 +15,8 @@ import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
+import io.holdfast.v1.ListMembersRequest;
+import io.holdfast.v1.ListMembersResponse;
 import io.holdfast.v1.Member;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -428,14 +430,41 @@ public final class Router implements AutoCloseable {
     /**
      * Returns a recent lease time, in ns, for a new request.
      *
-     * @param callTimeout how long to search for a node that answers
+     * @param callTimeout how long to search for a node that knows it
      * @throws HoldfastException.Unavailable if no node does
      */
     public long leaseTime(Duration callTimeout) throws InterruptedException {
-        if (!hasLeaseTime || clock.nanoTime() - leaseTimeSeenAt > LEASE_TIME_MAX_AGE_NANOS) {
-            discover(callTimeout);
+        findNode(callTimeout);
+        if (!hasRecentLeaseTime()) {
+            // That node has not caught up. With its time, the leader would refuse the request as too old.
+            ListMembersResponse ofLeader = call(
+                            ClusterServiceGrpc.getListMembersMethod(),
+                            ListMembersRequest.getDefaultInstance(),
+                            0,
+                            callTimeout)
+                    .response();
+            if (ofLeader.hasHeader()) {
+                learn(ofLeader.getHeader());
+            } else {
+                discover(callTimeout);
+            }
         }
         return leaseTime;
+    }
+
+    /**
+     * Searches for a node that answers, unless one has done so recently.
+     *
+     * @throws HoldfastException.Unavailable if none answers in time
+     */
+    public void findNode(Duration callTimeout) throws InterruptedException {
+        if (!hasRecentLeaseTime()) {
+            discover(callTimeout);
+        }
+    }
+
+    private boolean hasRecentLeaseTime() {
+        return hasLeaseTime && clock.nanoTime() - leaseTimeSeenAt <= LEASE_TIME_MAX_AGE_NANOS;
     }
 
     /** Makes the next call of {@link #leaseTime} ask a node, and take its answer even if that is an earlier time. */
@@ -578,7 +607,9 @@ public final class Router implements AutoCloseable {
             addresses.endpointOf(member.getNodeId()).ifPresent(known::add);
         }
         endpoints = List.copyOf(known);
-        learnLeaseTime(status.getLeaseTime());
+        if (status.getServing() || !status.hasServing()) {
+            learnLeaseTime(status.getLeaseTime());
+        }
         learnLeader(status.getLeaderId());
     }
 

@@ -50,6 +50,13 @@ class RouterMembersTest {
     }
 
     @Test
+    void the_lease_time_does_not_come_from_a_node_that_is_catching_up() throws Exception {
+        nodes.isCatchingUp = true;
+
+        assertThat(router.leaseTime(router.timeout())).isEqualTo(FakeMembers.LEASE_TIME_OF_LEADER);
+    }
+
+    @Test
     void configured_endpoints_stay_even_if_they_are_not_members() throws Exception {
         nodes.members.removeIf(member -> member.getNodeId().equals("n1"));
         clock.passMillis(5_000);
