@@ -190,4 +190,28 @@ public final class AccessAdmin {
     public void require(boolean isRequired) throws InterruptedException {
         change(ChangeAccessRequest.newBuilder().setIsRequired(isRequired));
     }
+
+    /**
+     * Determines whether only the principal that opened a session or acquired a lock, and administrators, can use its
+     * id.
+     *
+     * @param areBound false to let each principal use any id that it knows, within its permissions
+     * @throws HoldfastException if no leader answers in time, or the cluster is below feature level 9
+     * @throws InterruptedException if the thread is interrupted; the change may be made nevertheless
+     */
+    public void bindIds(boolean areBound) throws InterruptedException {
+        change(ChangeAccessRequest.newBuilder().setAreIdsBound(areBound));
+    }
+
+    /**
+     * Asks the cluster for the setting of {@link #bindIds}.
+     *
+     * @return whether ids are bound to their principals
+     * @throws HoldfastException if no leader answers in time
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public boolean areIdsBound() throws InterruptedException {
+        return router.call(AccessServiceGrpc.getListPrincipalsMethod(), ListPrincipalsRequest.getDefaultInstance())
+                .getAreIdsBound();
+    }
 }

@@ -1,7 +1,9 @@
 package io.holdfast.core;
 
+import io.holdfast.core.Requests.CommandContext;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limit;
@@ -137,6 +139,10 @@ final class Acquires {
     private Outcome claim(Command.Acquire acquire, CommandContext context, Hold hold) {
         if (!hold.terms.mode().equals(acquire.terms().mode())) {
             return otherMode(acquire, context);
+        }
+        if (state.featureLevel() >= FeatureLevel.CLOSED_GATES) {
+            // The client can count on the TTL that it has asked for, and its retries are compared with it.
+            leases.setTtl(hold.lease, acquire.ttlNanos());
         }
         grants.setRequests(hold, List.of(acquire.request()));
         return granted(hold);

@@ -19,16 +19,19 @@ final class HoldSet {
 
     /** Whether the set consists of exactly these locks in these modes. */
     boolean matches(List<RequestedLock> requested) {
-        if (holds.size() != requested.size()) {
-            return false;
-        }
-        for (int i = 0; i < requested.size(); i++) {
-            Hold hold = holds.get(i);
-            if (!hold.name().equals(requested.get(i).name())
-                    || !hold.terms.mode().equals(requested.get(i).terms().mode())) {
-                return false;
+        return holds.size() == requested.size() && isPartOf(requested);
+    }
+
+    /** Whether each hold is one of these locks in its mode. The locks are sorted by name. */
+    boolean isPartOf(List<RequestedLock> requested) {
+        int found = 0;
+        for (RequestedLock lock : requested) {
+            if (found < holds.size()
+                    && holds.get(found).name().equals(lock.name())
+                    && holds.get(found).terms.mode().equals(lock.terms().mode())) {
+                found++;
             }
         }
-        return true;
+        return found == holds.size();
     }
 }

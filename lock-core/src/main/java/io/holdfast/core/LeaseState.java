@@ -7,6 +7,7 @@ import io.holdfast.core.image.OwnerImage;
 import io.holdfast.core.image.SnapshotRecord;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
+import io.holdfast.core.keyspace.LeaseRights;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
@@ -19,6 +20,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -175,6 +177,11 @@ abstract sealed class LeaseState extends Expirable {
 
         SessionId id() {
             return id;
+        }
+
+        /** One of the locks that the session holds or waits for, and that these rights do not cover. */
+        Optional<LockName> lockOutside(LeaseRights rights) {
+            return rights.uncovered(holds.navigableKeySet()).or(() -> rights.uncovered(waits.navigableKeySet()));
         }
 
         /** The number of locks that the session holds or waits for. */

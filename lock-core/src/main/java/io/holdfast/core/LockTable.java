@@ -50,6 +50,7 @@ public final class LockTable {
     private final State state;
     private final LeaseTable leases;
     private final Requests requests;
+    private final Ownership ownership;
     private final LockHistory lockHistory;
     private final DeadlockDetector deadlocks;
     private final CommandLevels commandLevels;
@@ -80,6 +81,7 @@ public final class LockTable {
         leases = new LeaseTable(state, grants);
         deadlocks = new DeadlockDetector(state);
         requests = new Requests(state, grants, leases, requestHistory, deadlocks);
+        ownership = new Ownership(state);
         lockHistory = new LockHistory(state);
         commandLevels = new CommandLevels(types);
         Map<String, KeyspaceType.Loader> loaders = new TreeMap<>();
@@ -152,7 +154,14 @@ public final class LockTable {
         if (needed > state.featureLevel()) {
             return new Outcome.FeatureLevelTooLow(needed, state.featureLevel());
         }
+        Optional<Outcome> refusal =
+                state.featureLevel() < FeatureLevel.CLOSED_GATES ? Optional.empty() : ownership.refusal(command);
+        return refusal.isPresent() ? refusal.get() : execute(command, keyspaces);
+    }
+
+    private Outcome execute(Command command, KeyspaceEntry keyspaces) {
         return switch (command) {
+            case Command.FromPrincipal sent -> execute(sent.command(), keyspaces);
             case Command.Once once -> requests.run(once);
             case Command.OpenSession open -> leases.open(open);
             case Command.CloseSession close -> leases.close(close);
@@ -188,6 +197,7 @@ public final class LockTable {
      */
     public boolean isFromHolder(Command command) {
         return switch (command) {
+            case Command.FromPrincipal it -> ownership.refusal(it).isEmpty() && isFromHolder(it.command());
             case Command.OnKeyspace on -> keyspaceOf(on).isFromHolder(on.command());
             case Command.RenewSessions it -> it.sessions().stream().anyMatch(id -> state.sessions.get(id) != null);
             case Command.RenewHold it -> {

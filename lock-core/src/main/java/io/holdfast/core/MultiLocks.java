@@ -163,16 +163,17 @@ final class MultiLocks {
                 holds.add(hold);
             }
         }
-        Optional<Outcome> refusal = history.refusalToRemember(all.request(), session, !holds.isEmpty());
+        Optional<Outcome> refusal = history.refusalToRemember(
+                all.request(), session, !holds.isEmpty(), all.token().isPresent());
         if (refusal.isPresent()) {
             return refusal.get();
         }
         Optional<FencingToken> newest = holds.stream().map(hold -> hold.token()).max(FencingToken::compareTo);
         if (newest.isEmpty()) {
-            Outcome notHeld = new Outcome.NotHeld(state.holder(all.name()));
-            return history.finish(session, all.request(), FinishedRequest.Answer.NOT_HELD, notHeld);
+            history.remember(session, all, all.request(), FinishedRequest.of(FinishedRequest.Answer.NOT_HELD));
+            return new Outcome.NotHeld(state.holder(all.name()));
         }
-        history.remember(session, all.request(), FinishedRequest.released(newest.get()));
+        history.remember(session, all, all.request(), FinishedRequest.released(newest.get()));
         holds.forEach(hold -> grants.endHold(hold, EndReason.RELEASED));
         return new Outcome.Released(newest.get());
     }

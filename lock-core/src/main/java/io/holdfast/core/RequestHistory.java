@@ -2,11 +2,18 @@ package io.holdfast.core;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.history.ExpiringIdMap;
+import io.holdfast.core.history.FinishedRequests;
+import io.holdfast.core.history.RequestContent;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.FinishedRequest;
+import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.view.HoldView;
 import java.util.List;
 import java.util.Optional;
@@ -59,7 +66,8 @@ final class RequestHistory {
     /** Remembers how a request ended: a numbered request in its session, any other in the store. */
     void remember(@Nullable LeaseState lease, RequestIdentity request, FinishedRequest finished) {
         switch (request) {
-            case RequestIdentity.Identified one -> state.finished.remember(one.id(), finished, state.clockNanos());
+            case RequestIdentity.Identified one ->
+                state.finished.of(one, state.featureLevel()).remember(one.id(), finished, state.clockNanos());
             case RequestIdentity.Numbered one -> {
                 if (lease instanceof LeaseState.OfSession session) {
                     session.answers.remember(one.number(), finished);
@@ -67,6 +75,65 @@ final class RequestHistory {
                 }
             }
         }
+    }
+
+    /** Remembers how a command ended, together with what it asked for. */
+    void remember(@Nullable LeaseState lease, Command command, RequestIdentity request, FinishedRequest finished) {
+        int content = state.featureLevel() < FeatureLevel.CLOSED_GATES ? 0 : RequestContent.hash(command);
+        remember(lease, request, new FinishedRequest(finished.answer(), finished.token(), content));
+    }
+
+    /** Whether an answer belongs to a request that had the same id but asked for something else. */
+    static boolean isOfOtherRequest(FinishedRequest finished, Command command) {
+        return finished.content() != 0 && finished.content() != RequestContent.hash(command);
+    }
+
+    /** Whether the owner holds or waits for one of the command's locks with its id, but has asked for other terms. */
+    boolean isIdInUse(Command.Once command) {
+        if (command instanceof Command.GiveUp || command instanceof Command.GiveUpAll) {
+            return false; // they have the id of their acquire
+        }
+        RequestIdentity request = command.request();
+        for (LockName name : command.names()) {
+            Lock lock = state.lock(name);
+            Hold hold = lock == null ? null : lock.holders.of(command.owner());
+            if (hold != null && contains(hold.requests, request)) {
+                return !asksFor(command, hold.terms.mode(), hold.lease);
+            }
+            if (hold != null && hold.set != null && contains(hold.set.requests, request)) {
+                return !(command instanceof Command.AcquireAll all
+                        && hasTtl(hold.lease, all.ttlNanos())
+                        && hold.set.isPartOf(all.locks()));
+            }
+            QueuedWaiter waiter = lock == null ? null : lock.queue.of(command.owner());
+            if (waiter != null && contains(waiter.requests, request)) {
+                return !asksFor(command, waiter);
+            }
+        }
+        return false;
+    }
+
+    private static boolean asksFor(Command.Once command, HoldMode mode, LeaseState lease) {
+        return switch (command) {
+            case Command.Acquire it -> it.terms().mode().equals(mode) && hasTtl(lease, it.ttlNanos());
+            case Command.Convert it -> it.mode().equals(mode);
+            default -> false;
+        };
+    }
+
+    private static boolean asksFor(Command.Once command, QueuedWaiter waiter) {
+        return switch (command) {
+            case Command.Acquire it ->
+                waiter.matches(List.of(new RequestedLock(it.name(), it.terms())))
+                        && hasTtl(waiter.lease, it.ttlNanos());
+            case Command.AcquireAll it -> waiter.matches(it.locks()) && hasTtl(waiter.lease, it.ttlNanos());
+            default -> false;
+        };
+    }
+
+    /** The requests of a session have no TTL of their own. */
+    private static boolean hasTtl(LeaseState lease, long ttlNanos) {
+        return lease instanceof LeaseState.OfSession || lease.ttlNanos() == ttlNanos;
     }
 
     /** Remembers an answer without a token, and returns the outcome that goes with it. */
@@ -103,6 +170,9 @@ final class RequestHistory {
                 session == null ? Optional.empty() : session.answers.find(numbered.number());
         };
         return finished.map(it -> {
+            if (isOfOtherRequest(it, command)) {
+                return new Outcome.OtherRequest();
+            }
             Lock lock = state.lock(command.name());
             return outcomeOf(it, command.name(), lock, lock == null ? null : lock.holders.of(command.owner()));
         });
@@ -177,16 +247,21 @@ final class RequestHistory {
 
     /** Refuses a request whose later duplicates could not be recognized, or for whose answer there is no memory. */
     Optional<Outcome> refusalToRemember(RequestIdentity request, LeaseState.@Nullable OfSession session) {
-        return refusalToRemember(request, session, false);
+        return refusalToRemember(request, session, false, false);
     }
 
     /**
      * Does the same for a request that can free memory.
      *
      * @param endsHold whether the request ends a hold, which frees more memory than its answer needs
+     * @param hasToken whether it names the token of the hold, so that it can never end another one
      */
     Optional<Outcome> refusalToRemember(
-            RequestIdentity request, LeaseState.@Nullable OfSession session, boolean endsHold) {
+            RequestIdentity request, LeaseState.@Nullable OfSession session, boolean endsHold, boolean hasToken) {
+        if (request instanceof RequestIdentity.Identified one
+                && FinishedRequests.isUndated(one, state.featureLevel())) {
+            return endsHold && hasToken ? Optional.empty() : refusalOfUndated(one, endsHold);
+        }
         // One answer for each session is always possible.
         boolean isFurtherAnswer =
                 request instanceof RequestIdentity.Numbered && session != null && session.answers.size() > 0;
@@ -196,11 +271,20 @@ final class RequestHistory {
                 : refusal;
     }
 
+    /** If an answer was forgotten early, any request without an issue time could be its retry. */
+    private Optional<Outcome> refusalOfUndated(RequestIdentity.Identified request, boolean endsHold) {
+        ExpiringIdMap<RequestId, FinishedRequest> memory = state.finished.of(request, state.featureLevel());
+        int max = state.finished.maxUndated();
+        return memory.coversWindow(state.clockNanos()) && (endsHold || memory.size() < max)
+                ? Optional.empty()
+                : Optional.of(new Outcome.LimitReached("requests without tag.issued_at in one minute", max));
+    }
+
     private Optional<Outcome> refusalOfUnrecognizable(RequestIdentity request, LeaseState.@Nullable OfSession session) {
         int max = state.limits.openRequestsPerSession();
         return switch (request) {
             case RequestIdentity.Identified one ->
-                state.finished.covers(one.issuedAtNanos(), state.clockNanos())
+                state.finished.of(one, state.featureLevel()).covers(one.issuedAtNanos(), state.clockNanos())
                         ? Optional.empty()
                         : Optional.of(new Outcome.TooLate());
             case RequestIdentity.Numbered one ->

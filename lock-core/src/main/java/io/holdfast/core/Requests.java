@@ -50,15 +50,18 @@ final class Requests {
             }
         }
         if (state.hasDue()) {
-            namesOf(command).forEach(name -> leases.expireDue(name, command.owner()));
+            command.names().forEach(name -> leases.expireDue(name, command.owner()));
         }
         if (command instanceof Command.Acquire || command instanceof Command.AcquireAll) {
-            namesOf(command).forEach(name -> state.beforeUse("", name));
+            command.names().forEach(name -> state.beforeUse("", name));
         }
         CommandContext context = CommandContext.of(session, state.lock(command.name()), command.owner());
         Optional<Outcome> answer = history.answerRetry(command, session);
         if (answer.isPresent()) {
             return answer.get();
+        }
+        if (state.featureLevel() >= FeatureLevel.CLOSED_GATES && history.isIdInUse(command)) {
+            return new Outcome.OtherRequest();
         }
         return switch (command) {
             case Command.Acquire acquire -> acquires.acquire(acquire, context);
@@ -70,16 +73,6 @@ final class Requests {
             case Command.HandOff handOff -> handOff(handOff, context);
             case Command.AcquireAll all -> multiLocks.acquire(all, session);
             case Command.ReleaseAll all -> multiLocks.release(all, session);
-        };
-    }
-
-    private static List<LockName> namesOf(Command.Once command) {
-        return switch (command) {
-            case Command.AcquireAll all ->
-                all.locks().stream().map(requested -> requested.name()).toList();
-            case Command.GiveUpAll all -> all.names();
-            case Command.ReleaseAll all -> all.names();
-            default -> List.of(command.name());
         };
     }
 
@@ -139,7 +132,9 @@ final class Requests {
         Optional<FinishedRequest> finished =
                 state.finished.find(command.request().id());
         if (finished.isPresent()) {
-            return history.outcomeOf(finished.get(), command.name(), lock, null);
+            return RequestHistory.isOfOtherRequest(finished.get(), command)
+                    ? new Outcome.OtherRequest()
+                    : history.outcomeOf(finished.get(), command.name(), lock, null);
         }
         Optional<Outcome> refusal = history.refusalToRemember(command.request(), null);
         if (refusal.isPresent()) {
@@ -147,8 +142,8 @@ final class Requests {
         }
         Hold hold = lock == null ? null : lock.holders.of(command.token());
         if (hold == null) {
-            Outcome notHeld = new Outcome.NotHeld(state.holder(command.name()));
-            return history.finish(null, command.request(), FinishedRequest.Answer.NOT_HELD, notHeld);
+            history.remember(null, command, command.request(), FinishedRequest.of(FinishedRequest.Answer.NOT_HELD));
+            return new Outcome.NotHeld(state.holder(command.name()));
         }
         // Without a grace period the hold ends at once, and no notice stays in memory.
         Optional<Outcome> full = command.graceNanos() == 0 ? Optional.empty() : state.refusalIfReserveIsUsed("");
@@ -157,6 +152,7 @@ final class Requests {
         }
         history.remember(
                 null,
+                command,
                 command.request(),
                 new FinishedRequest(FinishedRequest.Answer.REVOKED, hold.token().value()));
         grants.revoke(hold, command.graceNanos(), command.reason(), command.by());
@@ -168,12 +164,17 @@ final class Requests {
     }
 
     Outcome setLimit(Command.SetLimit command) {
-        if (state.finished.find(command.request().id()).isEmpty()) {
+        Optional<FinishedRequest> finished =
+                state.finished.find(command.request().id());
+        if (finished.isPresent() && RequestHistory.isOfOtherRequest(finished.get(), command)) {
+            return new Outcome.OtherRequest();
+        }
+        if (finished.isEmpty()) {
             Optional<Outcome> refusal = history.refusalToRemember(command.request(), null);
             if (refusal.isPresent()) {
                 return refusal.get();
             }
-            history.remember(null, command.request(), FinishedRequest.of(FinishedRequest.Answer.LIMIT_SET));
+            history.remember(null, command, command.request(), FinishedRequest.of(FinishedRequest.Answer.LIMIT_SET));
             state.setLimit(command.limit(), command.most());
         }
         return new Outcome.LimitSet(command.limit(), state.limits.most(command.limit()));
@@ -226,7 +227,11 @@ final class Requests {
         Hold hold = context.hold();
         boolean isHeld = hold != null && hold.hasToken(release.token());
         boolean isWhole = hold != null && (release.permits() == 0 || release.permits() == hold.permits());
-        Optional<Outcome> refusal = history.refusalToRemember(release.request(), context.session(), isHeld && isWhole);
+        Optional<Outcome> refusal = history.refusalToRemember(
+                release.request(),
+                context.session(),
+                isHeld && isWhole,
+                release.token().isPresent());
         if (refusal.isPresent()) {
             return refusal.get();
         }
@@ -236,7 +241,7 @@ final class Requests {
         if (!isWhole) {
             return releasePermits(release, context, hold);
         }
-        history.remember(context.session(), release.request(), FinishedRequest.released(hold.token()));
+        history.remember(context.session(), release, release.request(), FinishedRequest.released(hold.token()));
         grants.endHold(hold, EndReason.RELEASED);
         return new Outcome.Released(hold.token());
     }
@@ -375,11 +380,36 @@ final class Requests {
 
     private Outcome finish(
             Command.Once command, CommandContext context, FinishedRequest.Answer answer, Outcome outcome) {
-        return history.finish(context.session(), command.request(), answer, outcome);
+        history.remember(context.session(), command, command.request(), FinishedRequest.of(answer));
+        return outcome;
     }
 
     private void remember(
             Command.Once command, CommandContext context, FinishedRequest.Answer answer, FencingToken token) {
-        history.remember(context.session(), command.request(), new FinishedRequest(answer, token.value()));
+        history.remember(context.session(), command, command.request(), new FinishedRequest(answer, token.value()));
+    }
+
+    /**
+     * The live session, lock, hold and waiter that a command refers to.
+     *
+     * @param session the session that sent the command; null for a one-shot owner
+     * @param lock the lock; null if it does not exist
+     * @param hold the owner's hold of the lock; null if it does not hold it
+     * @param waiter the owner's place in the queue of the lock; null if it does not wait
+     */
+    record CommandContext(
+            LeaseState.@Nullable OfSession session,
+            @Nullable Lock lock,
+            @Nullable Hold hold,
+            @Nullable QueuedWaiter waiter) {
+        static CommandContext of(LeaseState.@Nullable OfSession session, @Nullable Lock lock, LeaseOwner owner) {
+            return lock == null
+                    ? new CommandContext(session, null, null, null)
+                    : new CommandContext(session, lock, lock.holders.of(owner), lock.queue.of(owner));
+        }
+
+        boolean hasHoldOrWaiter() {
+            return hold != null || waiter != null;
+        }
     }
 }

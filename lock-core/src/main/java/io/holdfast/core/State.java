@@ -5,6 +5,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.Digest;
 import io.holdfast.core.history.EventHistory;
 import io.holdfast.core.history.ExpiringIdMap;
+import io.holdfast.core.history.FinishedRequests;
 import io.holdfast.core.history.SharedLabels;
 import io.holdfast.core.history.ValuePacking;
 import io.holdfast.core.image.Changes;
@@ -23,14 +24,12 @@ import io.holdfast.core.model.CountsByName;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
-import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.Limit;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
-import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.model.SessionId;
@@ -85,7 +84,7 @@ final class State {
 
     final SharedLabels labels = new SharedLabels();
     final DeadlineHeap deadlines = new DeadlineHeap();
-    final ExpiringIdMap<RequestId, FinishedRequest> finished;
+    final FinishedRequests finished;
     final ExpiringIdMap<SessionId, EndReason> endedSessions;
 
     /**
@@ -121,15 +120,7 @@ final class State {
     /** Creates a state with the values of the store record, but without locks and sessions. */
     State(Limits limits, StoreImage store) {
         this.limits = limits;
-        this.finished = new ExpiringIdMap<>(
-                limits.finishedRequests(),
-                limits.dedupeWindowNanos(),
-                store.finished(),
-                new ExpiringIdMap.Form<>(
-                        RequestId::new,
-                        Image.OfFinished::new,
-                        ImageKey.OfFinished::new,
-                        ValuePacking.FINISHED_REQUEST));
+        this.finished = new FinishedRequests(limits, store);
         this.endedSessions = new ExpiringIdMap<>(
                 limits.finishedRequests(),
                 limits.dedupeWindowNanos(),
@@ -485,17 +476,20 @@ final class State {
     }
 
     StoreImage image() {
+        List<StoreImage.Memory> memories = finished.states();
         return new StoreImage(
                 appliedIndex,
                 clockNanos,
                 lastToken,
                 lastSequence,
                 featureLevel,
-                finished.image(),
+                memories.get(0),
                 endedSessions.image(),
                 events.image(),
                 setLimits,
-                restores);
+                restores,
+                memories.get(1),
+                memories.get(2));
     }
 
     /** The number of records that {@link #takeChanges} returns. */
@@ -533,6 +527,9 @@ final class State {
                 .forEach((id, content) -> content.ifPresentOrElse(
                         text -> ofKeyspaces.add(new Image.OfKeyspace(keyspace, id, text)),
                         () -> removed.add(new ImageKey.OfKeyspace(keyspace, id)))));
+        List<Changes.Range> forgotten = new ArrayList<>(finished.forgotten());
+        forgotten.add(new Changes.Range(new ImageKey.OfEnded(1), new ImageKey.OfEnded(endedSessions.firstOrdinal())));
+        forgotten.add(new Changes.Range(new ImageKey.OfEvent(1), new ImageKey.OfEvent(events.firstOrdinal())));
         return new Changes(
                 image(),
                 // The thread that writes the snapshot sorts, because no entry is applied during this method.
@@ -544,9 +541,7 @@ final class State {
                         ofKeyspaces)),
                 ComputedList.concat(
                         List.of(ComputedList.sortedLater(removedOfLocks, Comparator.naturalOrder()), removed)),
-                finished.firstOrdinal(),
-                endedSessions.firstOrdinal(),
-                events.firstOrdinal());
+                forgotten);
     }
 
     /** All records in the order of their keys. Each record is created when the iterator reaches it. */
@@ -601,7 +596,7 @@ final class State {
             }
             session.answers.addTo(digest);
         });
-        finished.addTo(digest, (d, id, value) -> d.add(id).add(value));
+        finished.addTo(digest);
         endedSessions.addTo(digest, (d, id, end) -> d.add(id).add(end.name()));
         if (featureLevel >= EVENTS_FROM) {
             events.addTo(digest);

@@ -43,7 +43,9 @@ final class StateRestorer {
         this.state = state;
         this.keyspaces = keyspaces;
         this.store = store;
-        requireUpTo(store.clockNanos(), store.finished().evictedUpToNanos(), "finished: evicted up to");
+        for (StoreImage.Memory memory : state.finished.states()) {
+            requireUpTo(store.clockNanos(), memory.evictedUpToNanos(), "finished: evicted up to");
+        }
         requireUpTo(store.clockNanos(), store.ended().evictedUpToNanos(), "ended: evicted up to");
     }
 
@@ -213,7 +215,7 @@ final class StateRestorer {
 
     private void restoreFinished(Image.OfFinished it) {
         requireUpTo(store.clockNanos(), it.atNanos(), "finish time");
-        state.finished.restore(it.ordinal(), it.request(), it.answer(), it.atNanos());
+        state.finished.restore(it);
     }
 
     private void restoreEnded(Image.OfEnded it) {

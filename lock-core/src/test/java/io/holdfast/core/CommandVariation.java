@@ -68,6 +68,7 @@ final class CommandVariation {
                 which % 2 == 0 ? Optional.empty() : Optional.of(new Command.RenewSessions(List.of(it.session())));
             case Command.RenewSessions it -> Optional.empty();
             case Command.OnKeyspace it -> Optional.empty();
+            case Command.FromPrincipal it -> Optional.empty();
             case Command.SetLimit it ->
                 which % 2 == 0
                         ? Optional.empty()

@@ -93,6 +93,7 @@ final class InvariantLedger extends TrackedClaims {
                 it.sessions().stream().filter(id -> !gone.contains(id)).forEach(this::lease);
             }
             case Command.CloseSession it -> assertThat(sessions).doesNotContainKey(it.session());
+            case Command.FromPrincipal it -> throw new IllegalArgumentException("the ledger has no principals");
             case Command.SetLimit it -> assertThat(events).isEmpty();
             case Command.RaiseFeatureLevel it -> {
                 int level = ((Outcome.FeatureLevel) outcome).level();

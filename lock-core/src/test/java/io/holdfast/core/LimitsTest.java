@@ -119,17 +119,18 @@ class LimitsTest {
     @Test
     void finished_requests_and_ended_sessions_that_are_remembered() {
         State state = new State(TestLimits.of(99, 99, 9, 9, 3, 60_000_000_000L, 4, 1_000, 1 << 20), StoreImage.NEW);
+        var finished = state.finished.of(new RequestIdentity.Identified(0, 0, 0), 1);
         for (int i = 0; i < 10; i++) {
-            state.finished.remember(new RequestId(0, i), FinishedRequest.of(FinishedRequest.Answer.HELD), i);
+            finished.remember(new RequestId(0, i), FinishedRequest.of(FinishedRequest.Answer.HELD), i);
             state.endedSessions.remember(new SessionId(0, i), EndReason.EXPIRED, i);
         }
-        assertThat(state.finished.size()).isEqualTo(3);
+        assertThat(finished.size()).isEqualTo(3);
         assertThat(state.endedSessions.size()).isEqualTo(3);
-        assertThat(state.finished.find(new RequestId(0, 6))).isEqualTo(Optional.empty());
-        assertThat(state.finished.covers(6, 9)).isFalse();
-        assertThat(state.finished.covers(7, 9)).isTrue();
-        state.finished.forgetOld(60_000_000_009L);
-        assertThat(state.finished.size()).isEqualTo(1);
+        assertThat(finished.find(new RequestId(0, 6))).isEqualTo(Optional.empty());
+        assertThat(finished.covers(6, 9)).isFalse();
+        assertThat(finished.covers(7, 9)).isTrue();
+        finished.forgetOld(60_000_000_009L);
+        assertThat(finished.size()).isEqualTo(1);
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
@@ -64,6 +65,7 @@ final class NaiveLockService extends NaiveTransfers {
             }
             case Command.SetLimit it -> setLimit(it);
             case Command.OnKeyspace it -> throw new IllegalArgumentException("the model has no keyspaces");
+            case Command.FromPrincipal it -> throw new IllegalArgumentException("the model has no permissions");
             case Command.Revoke it -> revoke(it);
             case Command.Once it -> once(it);
         };
@@ -168,7 +170,7 @@ final class NaiveLockService extends NaiveTransfers {
         if (it.owner() instanceof LeaseOwner.OfSession owner && session(owner.session()) == null) {
             return new Outcome.NoSuchSession();
         }
-        names(it).forEach(name -> settle(name, it.owner(), true));
+        it.names().forEach(name -> settle(name, it.owner(), true));
         if (it.owner() instanceof LeaseOwner.OfSession owner
                 && it.request() instanceof RequestIdentity.Numbered request) {
             if (request.number() <= memory.seenUpTo(owner.session())) {
@@ -178,6 +180,9 @@ final class NaiveLockService extends NaiveTransfers {
         }
         Optional<Outcome> past =
                 memory.remembered(it.owner(), it.request()).map(answer -> again(answer, it.name(), it.owner()));
+        if (past.isEmpty() && featureLevel >= FeatureLevel.CLOSED_GATES && differsFromItsClaim(it)) {
+            return new Outcome.OtherRequest();
+        }
         return past.orElseGet(() -> switch (it) {
             case Command.Acquire acquire -> acquire(acquire);
             case Command.GiveUp giveUp -> giveUp(giveUp);
@@ -191,14 +196,24 @@ final class NaiveLockService extends NaiveTransfers {
         });
     }
 
-    private static List<LockName> names(Command.Once command) {
-        return switch (command) {
-            case Command.AcquireAll all ->
-                all.locks().stream().map(RequestedLock::name).toList();
-            case Command.GiveUpAll all -> all.names();
-            case Command.ReleaseAll all -> all.names();
-            default -> List.of(command.name());
-        };
+    /** A copy of an acquire differs from its claim after some permits were released, or a renewal changed the TTL. */
+    private boolean differsFromItsClaim(Command.Once command) {
+        for (LockName name : command.names()) {
+            NaiveClaim mine = claim(name, command.owner());
+            if (mine == null) {
+                continue;
+            }
+            boolean hasTtl = command.owner() instanceof LeaseOwner.OneShot;
+            if (command instanceof Command.Acquire it && mine.answers(it.request())) {
+                return !mine.terms.mode().equals(it.terms().mode()) || (hasTtl && mine.lease.ttl != it.ttlNanos());
+            }
+            if (command instanceof Command.AcquireAll it
+                    && mine.lockSet != null
+                    && mine.lockSet.answers(it.request())) {
+                return hasTtl && mine.lease.ttl != it.ttlNanos();
+            }
+        }
+        return false;
     }
 
     private Outcome acquire(Command.Acquire it) {
@@ -284,6 +299,9 @@ final class NaiveLockService extends NaiveTransfers {
             return new Outcome.OtherMode(holder(it.name()));
         }
         mine.requests.add(it.request());
+        if (featureLevel >= FeatureLevel.CLOSED_GATES) {
+            mine.lease.ttl = it.ttlNanos();
+        }
         renewLease(mine.lease);
         return stands(mine);
     }
@@ -303,7 +321,7 @@ final class NaiveLockService extends NaiveTransfers {
     }
 
     private Outcome giveUp(Command.Once it) {
-        for (LockName name : names(it)) {
+        for (LockName name : it.names()) {
             NaiveClaim mine = claim(name, it.owner());
             NaiveLockSet lockSet = mine == null ? null : mine.lockSet;
             if (mine != null && mine.isHeld() && lockSet != null && lockSet.answers(it.request())) {

@@ -183,9 +183,9 @@ class SnapshotTest {
             store.release("k", "A");
             store.pass(ofSeconds(25));
         }
-        assertThat(store.save().firstFinished())
+        assertThat(store.save().forgotten())
                 .as("the first request, 75 s ago, was removed")
-                .isEqualTo(3);
+                .contains(new Changes.Range(new ImageKey.OfFinished(1), new ImageKey.OfFinished(3)));
         store.tries("k", "A", TTL);
         TestStore restored = store.restored();
         restored.release("k", "A");

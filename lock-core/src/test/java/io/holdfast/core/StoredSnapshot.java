@@ -24,9 +24,7 @@ final class StoredSnapshot {
                 .forEach(key ->
                         assertThat(records.remove(key)).as("missing: %s", key).isNotNull());
         changes.present().forEach(image -> records.put(image.key(), image));
-        forget(new ImageKey.OfFinished(1), new ImageKey.OfFinished(changes.firstFinished()));
-        forget(new ImageKey.OfEnded(1), new ImageKey.OfEnded(changes.firstEnded()));
-        forget(new ImageKey.OfEvent(1), new ImageKey.OfEvent(changes.firstEvent()));
+        changes.forgotten().forEach(it -> forget(it.from(), it.to()));
     }
 
     /** As after a failed write: replaces everything with the complete state. */

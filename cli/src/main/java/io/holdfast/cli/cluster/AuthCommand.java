@@ -31,7 +31,9 @@ import picocli.CommandLine.Parameters;
             AuthCommand.ListPrincipals.class,
             AuthCommand.WhoAmI.class,
             AuthCommand.Enable.class,
-            AuthCommand.Disable.class
+            AuthCommand.Disable.class,
+            AuthCommand.Bind.class,
+            AuthCommand.Unbind.class
         },
         footer = {
             "",
@@ -315,6 +317,42 @@ public final class AuthCommand {
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
             client.admin().access().require(false);
             explain("requests without credentials can do everything, except at nodes with access.tokens");
+            return ExitCode.YES;
+        }
+    }
+
+    /** {@code holdfast auth bind}. */
+    @Command(
+            name = "bind",
+            description = "Lets principals use only their own owners and sessions.",
+            footer = {
+                "",
+                "New clusters start like this. After an upgrade, first make sure that no two principals share an owner"
+                        + " or a session.",
+                "",
+                "Examples:",
+                "  holdfast auth bind"
+            })
+    static final class Bind extends ClientCommand {
+        @Override
+        protected ExitCode run(HoldfastClient client) throws InterruptedException {
+            client.admin().access().bindIds(true);
+            explain("principals cannot use the owners and sessions of other principals from now on");
+            return ExitCode.YES;
+        }
+    }
+
+    /** {@code holdfast auth unbind}. */
+    @Command(
+            name = "unbind",
+            description = "Lets principals share owners and sessions, within their permissions.",
+            footer = {"", "Examples:", "  holdfast auth unbind"})
+    static final class Unbind extends ClientCommand {
+        @Override
+        protected ExitCode run(HoldfastClient client) throws InterruptedException {
+            client.admin().access().bindIds(false);
+            explain(
+                    "a principal that knows the id of an owner or session, and can acquire its locks, can release them");
             return ExitCode.YES;
         }
     }

@@ -56,13 +56,15 @@ final class ClusterDoctor {
                 : Finding.unknown("locks", "not known without a leader");
         long left = BETWEEN_READINGS.toNanos() - (System.nanoTime() - firstReading);
         Thread.sleep(Duration.ofNanos(Math.max(0, left)));
-        return List.of(
+        List<Finding> findings = new ArrayList<>(List.of(
                 majority(status),
                 nodes(status),
                 disks(status),
                 ClockCheck.check(status, client.admin().nodes()),
                 certificates(status),
-                locks);
+                locks));
+        AccessCheck.check(client, status, options).ifPresent(findings::add);
+        return findings;
     }
 
     private Finding majority(ClusterStatus status) {

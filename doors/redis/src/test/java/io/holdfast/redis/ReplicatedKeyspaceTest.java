@@ -184,10 +184,8 @@ class ReplicatedKeyspaceTest {
             Changes changes = table.takeChanges();
             changes.gone().forEach(snapshot::remove);
             changes.present().forEach(image -> snapshot.put(image.key(), image));
-            snapshot.subMap(new ImageKey.OfFinished(1), new ImageKey.OfFinished(changes.firstFinished()))
-                    .clear();
-            snapshot.subMap(new ImageKey.OfEvent(1), new ImageKey.OfEvent(changes.firstEvent()))
-                    .clear();
+            changes.forgotten()
+                    .forEach(it -> snapshot.subMap(it.from(), it.to()).clear());
             assertThat(snapshot.values()).containsExactlyElementsOf(table.images());
             LockTable restored = LockTable.restore(
                     Limits.DEFAULT, changes.store(), snapshot.values(), List.of(ReplicatedKeyspace.TYPE));

@@ -62,7 +62,7 @@ final class World {
             nodes.add(new SimulatedNode(
                     id, settings, hosts.get(id), disks.get(id), random.of(200 + id), group, replicas));
         }
-        ClientBehavior behavior = behavior(random, plan);
+        ClientBehavior behavior = behavior(random, plan, settings.limits());
         for (int number : plan.clients()) {
             SeededRandom own = random.of(300 + number);
             SimulatedHost host = host(own);
@@ -91,7 +91,7 @@ final class World {
         Limits limits = new Limits(
                 Map.of(Limit.LEASES, 10_000, Limit.WAITERS_PER_LOCK, 1_000, Limit.LOCKS_PER_SESSION, 100),
                 100,
-                isTight ? 40 : 200,
+                isTight ? 40 : random.anyOf(List.of(8, 200, 200)),
                 (isTight ? 6_000 : 60_000) * MILLISECOND,
                 isTight ? 1 : 4_096,
                 isTight ? 4 : 16,
@@ -111,7 +111,7 @@ final class World {
                 random.between(20 * MICROSECOND, random.oneIn(8) ? 100 * MILLISECOND : MILLISECOND));
     }
 
-    private static ClientBehavior behavior(SeededRandom random, SimulationPlan plan) {
+    private static ClientBehavior behavior(SeededRandom random, SimulationPlan plan, Limits limits) {
         long delay = random.oneIn(4) ? random.between(1, 1_000 * MILLISECOND) : 0;
         List<WantedLock> all = List.of(
                 new WantedLock("a", RecordedMode.EXCLUSIVE, delay),
@@ -124,7 +124,11 @@ final class World {
                 ? List.of(1_000 * MILLISECOND, 3_000 * MILLISECOND)
                 : List.of(300 * MILLISECOND, 2_000 * MILLISECOND, 5_000 * MILLISECOND);
         return new ClientBehavior(
-                locks, ttls, random.between(10 * MILLISECOND, 1_000 * MILLISECOND), plan.lengthNanos());
+                locks,
+                ttls,
+                random.between(10 * MILLISECOND, 1_000 * MILLISECOND),
+                plan.lengthNanos(),
+                limits.dedupeWindowNanos() == Limits.DEFAULT.dedupeWindowNanos());
     }
 
     /** {@return a node that is the leader as far as it knows} */

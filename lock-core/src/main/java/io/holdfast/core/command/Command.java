@@ -43,9 +43,41 @@ public sealed interface Command {
             case RenewSessions it -> 1;
             case RaiseFeatureLevel it -> 1;
             case SetLimit it -> it.limit.featureLevel();
+            case FromPrincipal it -> FeatureLevel.CLOSED_GATES;
             case OnKeyspace it when it.request.isPresent() -> FeatureLevel.KEYSPACE_REQUEST_IDS;
             case OnKeyspace it -> FeatureLevel.KEYSPACES; // its keyspace can need more: KeyspaceType.featureLevel
         };
+    }
+
+    /** {@return the command without the name of its sender} */
+    default Command plain() {
+        return this instanceof FromPrincipal it ? it.command : this;
+    }
+
+    /** {@return whether the command can change or renew a session or hold whose id it names} */
+    default boolean usesLease() {
+        return this instanceof Once
+                || this instanceof OpenSession
+                || this instanceof CloseSession
+                || this instanceof RenewSessions
+                || this instanceof RenewHold;
+    }
+
+    /**
+     * Executes a command if its sender may use the sessions and holds that it names. Otherwise the outcome is
+     * {@link Outcome.NotPermitted}.
+     *
+     * @param principal the sender, which is no administrator
+     * @param command a command that {@linkplain #usesLease uses a lease}
+     */
+    record FromPrincipal(String principal, Command command) implements Command {
+        /** Refuses an empty name and other commands. */
+        public FromPrincipal {
+            if (principal.isEmpty() || !command.usesLease()) {
+                throw new IllegalArgumentException("principal '" + principal + "' cannot be the sender of this "
+                        + command.getClass().getSimpleName());
+            }
+        }
     }
 
     /** A command that has one effect even if it arrives several times. */
@@ -55,6 +87,11 @@ public sealed interface Command {
 
         /** {@return the lock that the command refers to} */
         LockName name();
+
+        /** {@return all locks that the command refers to, sorted} */
+        default List<LockName> names() {
+            return List.of(name());
+        }
 
         /** {@return the identity that all retries of this request share} */
         RequestIdentity request();
@@ -192,6 +229,11 @@ public sealed interface Command {
         @Override
         public LockName name() {
             return locks.get(0).name();
+        }
+
+        @Override
+        public List<LockName> names() {
+            return locks.stream().map(RequestedLock::name).toList();
         }
     }
 

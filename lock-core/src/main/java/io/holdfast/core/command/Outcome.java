@@ -276,6 +276,17 @@ public sealed interface Outcome {
      */
     record AlreadyAnswered() implements Outcome {}
 
+    /** Another request had the same id or number, but asked for something else; nothing changed. */
+    record OtherRequest() implements Outcome {}
+
+    /**
+     * A principal may not use this session or hold; nothing changed.
+     *
+     * @param principal the principal
+     * @param lock a lock for which it has no permission; empty if the lease belongs to another principal
+     */
+    record NotPermitted(String principal, Optional<LockName> lock) implements Outcome {}
+
     /**
      * A limit of the store is reached; nothing changed.
      *

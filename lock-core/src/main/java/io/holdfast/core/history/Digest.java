@@ -77,7 +77,9 @@ public final class Digest {
     }
 
     public Digest add(FinishedRequest finished) {
-        return add(finished.answer().name()).add(finished.token());
+        add(finished.answer().name()).add(finished.token());
+        // Older versions have no content.
+        return finished.content() == 0 ? this : add(finished.content());
     }
 
     public Digest add(LoggedEvent it) {

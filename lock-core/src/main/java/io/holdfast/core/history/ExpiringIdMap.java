@@ -116,6 +116,11 @@ public final class ExpiringIdMap<K extends Id, V> {
                 && issuedAtNanos <= clockNanos;
     }
 
+    /** Tells whether all requests that have finished within the time window are still remembered. */
+    public boolean coversWindow(long clockNanos) {
+        return evictedUpToNanos < Math.max(0, clockNanos - windowNanos);
+    }
+
     public int size() {
         return entries.size();
     }
@@ -138,7 +143,7 @@ public final class ExpiringIdMap<K extends Id, V> {
         return new StoreImage.Memory(lastOrdinal, evictedUpToNanos);
     }
 
-    /** Older events are deleted. */
+    /** Entries with lower ordinals are deleted. */
     public long firstOrdinal() {
         return entries.size() == 0 ? lastOrdinal + 1 : entries.ordinal(entries.first());
     }

@@ -37,7 +37,7 @@ final class RecentIds<V> {
      * The kind of each value plus one; 0 where there is no entry. An entry is at its position modulo the length, which
      * is a power of two.
      */
-    private byte[] kinds = new byte[MIN_CAPACITY];
+    private int[] kinds = new int[MIN_CAPACITY];
 
     /** Five numbers for each entry: the two halves of the id, the ordinal, the time and the number of the value. */
     private long[] numbers = new long[FIELDS * MIN_CAPACITY];
@@ -111,7 +111,7 @@ final class RecentIds<V> {
      * it runs too rarely to be compiled.
      */
     private <T> List<T> copyRange(int fromIndex, int toIndex, EntryMapper<V, T> mapper) {
-        byte[] copiedKinds = Arrays.copyOfRange(kinds, fromIndex, toIndex);
+        int[] copiedKinds = Arrays.copyOfRange(kinds, fromIndex, toIndex);
         long[] copied = Arrays.copyOfRange(numbers, FIELDS * fromIndex, FIELDS * toIndex);
         int[] existing = new int[copiedKinds.length];
         int count = 0;
@@ -132,7 +132,7 @@ final class RecentIds<V> {
         T map(long high, long low, long ordinal, long time, V value);
     }
 
-    private void copy(long position, byte[] toKinds, long[] toNumbers, int toIndex) {
+    private void copy(long position, int[] toKinds, long[] toNumbers, int toIndex) {
         toKinds[toIndex] = kinds[index(position)];
         for (int field = 0; field < FIELDS; field++) {
             toNumbers[FIELDS * toIndex + field] = number(position, field);
@@ -185,7 +185,7 @@ final class RecentIds<V> {
         }
         last++;
         size++;
-        kinds[index(last)] = (byte) (packing.kind(value) + 1);
+        kinds[index(last)] = packing.kind(value) + 1;
         int at = FIELDS * index(last);
         numbers[at + HIGH] = high;
         numbers[at + LOW] = low;
@@ -209,7 +209,7 @@ final class RecentIds<V> {
     }
 
     private void resize(int capacity) {
-        byte[] newKinds = new byte[capacity];
+        int[] newKinds = new int[capacity];
         long[] newNumbers = new long[FIELDS * capacity];
         long next = first;
         for (long position = first; position <= last; position++) {

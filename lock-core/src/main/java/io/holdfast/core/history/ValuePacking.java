@@ -16,7 +16,7 @@ public interface ValuePacking<V> {
 
         @Override
         public int kind(FinishedRequest value) {
-            return answers.indexOf(value.answer());
+            return value.content() * answers.size() + answers.indexOf(value.answer());
         }
 
         @Override
@@ -26,7 +26,7 @@ public interface ValuePacking<V> {
 
         @Override
         public FinishedRequest unpack(int kind, long number) {
-            return new FinishedRequest(answers.get(kind), number);
+            return new FinishedRequest(answers.get(kind % answers.size()), number, kind / answers.size());
         }
     };
 
@@ -50,7 +50,7 @@ public interface ValuePacking<V> {
         }
     };
 
-    /** {@return the first number, from 0 to 126} */
+    /** {@return the first number, at least 0 and below {@link Integer#MAX_VALUE}} */
     int kind(V value);
 
     /** {@return the second number} */

@@ -1,6 +1,5 @@
 package io.holdfast.core.image;
 
-import io.holdfast.core.model.RecordChecks;
 import java.util.List;
 
 /**
@@ -10,23 +9,21 @@ import java.util.List;
  * @param store the record of the whole store, which replaces the previous one
  * @param present new and changed records, in the order of their keys
  * @param gone the keys of deleted records, in order; none of them is in {@code present}
- * @param firstFinished the records of finished requests with lower ordinals must be deleted
- * @param firstEnded the records of ended sessions with lower ordinals must be deleted
- * @param firstEvent the records of events with lower ordinals must be deleted
+ * @param forgotten the records of the histories that must be deleted too
  */
-public record Changes(
-        StoreImage store,
-        List<Image> present,
-        List<ImageKey> gone,
-        long firstFinished,
-        long firstEnded,
-        long firstEvent) {
-    /** Copies lists that can change. Refuses ordinals below 1. */
+public record Changes(StoreImage store, List<Image> present, List<ImageKey> gone, List<Range> forgotten) {
+    /** Copies lists that can change. Leaves out empty ranges. */
     public Changes {
-        RecordChecks.atLeast(1, firstFinished, "first ordinal");
-        RecordChecks.atLeast(1, firstEnded, "first ordinal");
-        RecordChecks.atLeast(1, firstEvent, "first ordinal");
         present = present instanceof ComputedList ? present : List.copyOf(present);
         gone = gone instanceof ComputedList ? gone : List.copyOf(gone);
+        forgotten = forgotten.stream().filter(it -> !it.from.equals(it.to)).toList();
     }
+
+    /**
+     * A range of keys.
+     *
+     * @param from the first key
+     * @param to the key after the last one
+     */
+    public record Range(ImageKey from, ImageKey to) {}
 }

@@ -21,6 +21,8 @@ import java.util.Map;
  * @param limits the limits that operators have set
  * @param restores how often the store was restored from a backup with {@link FeatureLevel#CLOSED_GATES} or a higher
  *     level
+ * @param finishedUndated the state of the history of finished requests without an issue time
+ * @param finishedOfKeyspaces the state of the history of finished commands of keyspaces
  */
 public record StoreImage(
         long appliedIndex,
@@ -32,10 +34,12 @@ public record StoreImage(
         Memory ended,
         Events events,
         Map<Limit, Integer> limits,
-        int restores) {
+        int restores,
+        Memory finishedUndated,
+        Memory finishedOfKeyspaces) {
     /** The record of a new store. */
-    public static final StoreImage NEW = new StoreImage(
-            0, 0, 0, 0, 1, new Memory(0, -1), new Memory(0, -1), Events.NONE, new EnumMap<>(Limit.class));
+    public static final StoreImage NEW =
+            new StoreImage(0, 0, 0, 0, 1, Memory.UNUSED, Memory.UNUSED, Events.NONE, new EnumMap<>(Limit.class));
 
     /** Refuses numbers out of range. */
     public StoreImage {
@@ -49,7 +53,7 @@ public record StoreImage(
         RecordChecks.atLeast(0, restores, "restores");
     }
 
-    /** Creates the record of a store that was never restored. */
+    /** Creates the record of a store below feature level {@link FeatureLevel#CLOSED_GATES}. */
     public StoreImage(
             long appliedIndex,
             long clockNanos,
@@ -60,7 +64,19 @@ public record StoreImage(
             Memory ended,
             Events events,
             Map<Limit, Integer> limits) {
-        this(appliedIndex, clockNanos, lastToken, lastSequence, featureLevel, finished, ended, events, limits, 0);
+        this(
+                appliedIndex,
+                clockNanos,
+                lastToken,
+                lastSequence,
+                featureLevel,
+                finished,
+                ended,
+                events,
+                limits,
+                0,
+                Memory.UNUSED,
+                Memory.UNUSED);
     }
 
     private static Map<Limit, Integer> copyOf(Map<Limit, Integer> limits) {
@@ -77,6 +93,9 @@ public record StoreImage(
      *     of lease time; −1 if there was none
      */
     public record Memory(long lastOrdinal, long evictedUpToNanos) {
+        /** The state of a history that never had an entry. */
+        public static final Memory UNUSED = new Memory(0, -1);
+
         /** Refuses numbers out of range. */
         public Memory {
             RecordChecks.atLeast(0, lastOrdinal, "last ordinal");
@@ -128,7 +147,18 @@ public record StoreImage(
     public StoreImage at(long index) {
         RecordChecks.atLeast(appliedIndex, index, "applied index");
         return new StoreImage(
-                index, clockNanos, lastToken, lastSequence, featureLevel, finished, ended, events, limits, restores);
+                index,
+                clockNanos,
+                lastToken,
+                lastSequence,
+                featureLevel,
+                finished,
+                ended,
+                events,
+                limits,
+                restores,
+                finishedUndated,
+                finishedOfKeyspaces);
     }
 
     /**
@@ -148,6 +178,8 @@ public record StoreImage(
                 ended,
                 events,
                 limits,
-                count);
+                count,
+                finishedUndated,
+                finishedOfKeyspaces);
     }
 }

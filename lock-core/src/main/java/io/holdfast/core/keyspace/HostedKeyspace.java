@@ -134,6 +134,16 @@ public interface HostedKeyspace {
     }
 
     /**
+     * Returns what a principal may do, if this keyspace contains the permissions. Changes nothing.
+     *
+     * @param principal its name
+     * @return its rights; empty if this keyspace does not know it
+     */
+    default Optional<LeaseRights> rightsOf(String principal) {
+        return Optional.empty();
+    }
+
+    /**
      * The lease of a request.
      *
      * @param ttlNanos its TTL, in ns

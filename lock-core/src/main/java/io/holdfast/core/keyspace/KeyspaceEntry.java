@@ -4,6 +4,7 @@ import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.ExpiringIdMap;
+import io.holdfast.core.history.FinishedRequests;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FinishedRequest;
@@ -20,7 +21,7 @@ public final class KeyspaceEntry {
 
     private final NavigableMap<String, HostedKeyspace> keyspaces;
     private final PendingLockChanges changes;
-    private final ExpiringIdMap<RequestId, FinishedRequest> finished;
+    private final FinishedRequests finished;
     private final long clockNanos;
     private final EntryBudget budget = new EntryBudget();
     private final List<Applied.Message> messages = new ArrayList<>();
@@ -29,7 +30,7 @@ public final class KeyspaceEntry {
     public KeyspaceEntry(
             NavigableMap<String, HostedKeyspace> keyspaces,
             PendingLockChanges changes,
-            ExpiringIdMap<RequestId, FinishedRequest> finished,
+            FinishedRequests finished,
             long clockNanos) {
         this.keyspaces = keyspaces;
         this.changes = changes;
@@ -52,6 +53,7 @@ public final class KeyspaceEntry {
     /** Executes a command, unless its request id shows that it is a duplicate or out of order (invariant I6). */
     public Outcome execute(HostedKeyspace keyspace, Command.OnKeyspace on, int featureLevel) {
         RequestIdentity.Identified request = on.request().orElse(null);
+        ExpiringIdMap<RequestId, FinishedRequest> memory = finished.ofKeyspaces(featureLevel);
         // If the budget is used up, the previous command can have been deferred. This one is then deferred too.
         if (request != null && !budget.isUsedUp()) {
             if (finished.find(request.id()).isPresent()) {
@@ -60,13 +62,13 @@ public final class KeyspaceEntry {
             boolean isInOrder = !on.followsPrevious()
                     || finished.find(new RequestId(request.high(), request.low() - 1))
                             .isPresent();
-            if (!isInOrder || !finished.covers(request.issuedAtNanos(), clockNanos)) {
+            if (!isInOrder || !memory.covers(request.issuedAtNanos(), clockNanos)) {
                 return new Outcome.TooLate();
             }
         }
         Outcome outcome = budget.execute(keyspace, featureLevel, clockNanos, on.command());
         if (request != null && outcome instanceof Outcome.KeyspaceReply) {
-            finished.remember(request.id(), EXECUTED, clockNanos);
+            memory.remember(request.id(), EXECUTED, clockNanos);
         }
         return outcome;
     }

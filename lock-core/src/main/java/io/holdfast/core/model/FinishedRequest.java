@@ -7,8 +7,13 @@ import java.util.Optional;
  *
  * @param answer the type of the answer
  * @param token the token in the answer; 0 if it has none
+ * @param content a hash of what the request asked for, 1 to {@link #MAX_CONTENT}; 0 if any request with its id gets
+ *     this answer
  */
-public record FinishedRequest(Answer answer, long token) {
+public record FinishedRequest(Answer answer, long token, int content) {
+    /** The highest hash of a request's content. */
+    public static final int MAX_CONTENT = (1 << 24) - 1;
+
     /** Refuses a negative token, and a missing token if the answer needs one. */
     public FinishedRequest {
         boolean hasToken = switch (answer) {
@@ -16,6 +21,14 @@ public record FinishedRequest(Answer answer, long token) {
             default -> false;
         };
         RecordChecks.atLeast(hasToken ? 1 : 0, token, "token");
+        if (content < 0 || content > MAX_CONTENT) {
+            throw new IllegalArgumentException("content is " + content + "; it must be 0 to " + MAX_CONTENT);
+        }
+    }
+
+    /** Creates an answer for any request with its id. */
+    public FinishedRequest(Answer answer, long token) {
+        this(answer, token, 0);
     }
 
     /** The type of an answer. */

@@ -31,9 +31,13 @@ public sealed interface RequestIdentity {
      * @param high the upper 64 bits of the id
      * @param low the lower 64 bits of the id
      * @param issuedAtNanos a lease time that the store had reached before the client first sent the request: the latest
-     *     one that the client received, in ns. The store refuses a request that is older than its history
+     *     one that the client received, in ns. The store refuses a request that is older than its history. From
+     *     {@link FeatureLevel#CLOSED_GATES} on it can be {@link #UNDATED}
      */
     record Identified(long high, long low, long issuedAtNanos) implements RequestIdentity {
+        /** The issue time of a request whose client has named none. */
+        public static final long UNDATED = Long.MAX_VALUE;
+
         /** Refuses a negative time. */
         public Identified {
             if (issuedAtNanos < 0) {

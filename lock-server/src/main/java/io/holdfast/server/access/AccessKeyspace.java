@@ -12,6 +12,7 @@ import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
+import io.holdfast.core.keyspace.LeaseRights;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.LockName;
@@ -79,8 +80,16 @@ public final class AccessKeyspace implements HostedKeyspace {
     /** How the ids of snapshot records begin. */
     private static final String PRINCIPAL = "principal:";
 
-    /** The record with the number of changes, the node secret, and whether requests need a principal. */
+    /**
+     * The record with the number of changes, the node secret, whether requests need a principal, and whether ids are
+     * bound.
+     */
     private static final String SETTINGS = "settings";
+
+    /** The last word of the settings if ids are bound. Older versions have no such word. */
+    private static final String BOUND = "bound";
+
+    private static final String UNKNOWN_CHANGE = "INVALID_FIELD this version does not know the change";
 
     private final KeyspaceLocks locks;
     private final NavigableMap<String, Principal> principals = new TreeMap<>();
@@ -88,6 +97,7 @@ public final class AccessKeyspace implements HostedKeyspace {
     private long revision;
     private String nodeSecret = "";
     private boolean isRequired;
+    private boolean areIdsBound;
     private AccessPolicy policy = AccessPolicy.NONE;
     private long bytes;
 
@@ -101,6 +111,7 @@ public final class AccessKeyspace implements HostedKeyspace {
             revision = Long.parseLong(parts.get(0));
             nodeSecret = parts.get(1);
             isRequired = Boolean.parseBoolean(parts.get(2));
+            areIdsBound = parts.contains(BOUND);
         } else if (id.startsWith(PRINCIPAL)) {
             try {
                 put(id.substring(PRINCIPAL.length()), Principal.parseFrom(content.getBytes(ISO_8859_1)));
@@ -178,9 +189,14 @@ public final class AccessKeyspace implements HostedKeyspace {
             case ADD_TOKEN -> addToken(change.getAddToken(), Long.parseLong(parts[0]));
             case REMOVE_TOKEN -> removeToken(change.getRemoveToken());
             case IS_REQUIRED -> require(change.getIsRequired());
-            case CHANGE_NOT_SET -> "INVALID_FIELD this version does not know the change";
+            case ARE_IDS_BOUND -> bindIds(change.getAreIdsBound());
+            case CHANGE_NOT_SET -> UNKNOWN_CHANGE;
         };
         if (refusal.isEmpty()) {
+            // Before the first principal, no two of them can share an id.
+            if (revision == 0 && !change.hasAreIdsBound()) {
+                var unused = bindIds(true);
+            }
             nodeSecret = nodeSecret.isEmpty() ? parts[1] : nodeSecret;
             revision++;
             dirty.add(SETTINGS);
@@ -257,6 +273,19 @@ public final class AccessKeyspace implements HostedKeyspace {
         return "";
     }
 
+    private String bindIds(boolean areBound) {
+        if (locks.featureLevel() < FeatureLevel.CLOSED_GATES) {
+            return UNKNOWN_CHANGE;
+        }
+        areIdsBound = areBound;
+        return "";
+    }
+
+    @Override
+    public Optional<LeaseRights> rightsOf(String principal) {
+        return policy.rightsOf(principal);
+    }
+
     /** Stores a principal, unless there is no memory for it, or nobody could change permissions afterwards. */
     private String replace(Principal changed) {
         Principal before = principals.get(changed.getName());
@@ -310,7 +339,7 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     private AccessPolicy newPolicy() {
-        return new AccessPolicy(principals.values(), isRequired, nodeSecret, revision);
+        return new AccessPolicy(principals.values(), isRequired, areIdsBound, nodeSecret, revision);
     }
 
     /** Does nothing, because principals are no locks. */
@@ -341,7 +370,7 @@ public final class AccessKeyspace implements HostedKeyspace {
 
     private Optional<String> record(String id) {
         return id.equals(SETTINGS)
-                ? Optional.of(revision + " " + nodeSecret + " " + isRequired)
+                ? Optional.of(revision + " " + nodeSecret + " " + isRequired + (areIdsBound ? " " + BOUND : ""))
                 : Optional.ofNullable(principals.get(id.substring(PRINCIPAL.length())))
                         .map(it -> text(it.toByteString()));
     }

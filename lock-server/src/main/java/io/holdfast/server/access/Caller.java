@@ -1,9 +1,12 @@
 package io.holdfast.server.access;
 
 import io.grpc.Context;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessRule.Permission;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The sender of a request.
@@ -45,6 +48,22 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
     public static String currentPrincipal() {
         Caller caller = CURRENT.get();
         return caller == null ? "" : caller.principal();
+    }
+
+    /** {@return the caller of the present request} */
+    public static Caller current() {
+        return Objects.requireNonNullElse(CURRENT.get(), ANYBODY);
+    }
+
+    /**
+     * Names this caller as the sender of a command, so that the lock table checks whose leases it uses.
+     *
+     * @param featureLevel the level of the cluster, as the leader knows it
+     */
+    public Command sends(Command command, int featureLevel) {
+        return isAdministrator() || !command.usesLease() || featureLevel < FeatureLevel.CLOSED_GATES
+                ? command
+                : new Command.FromPrincipal(name, command);
     }
 
     /** {@return the same caller, whose request another node has forwarded} */

@@ -106,11 +106,13 @@ public final class MethodPermissions {
             return namespace.isEmpty() ? List.of() : List.of(namespace + "/");
         }));
 
-        // A client that knows the id of a session may use it, and everybody may ask for the state of the nodes.
+        // The lock table checks the permission for each lock of the sessions.
+        onEach(ACQUIRE, SessionServiceGrpc.getRenewSessionsMethod(), request -> List.of());
+        onEach(ACQUIRE, SessionServiceGrpc.getCloseSessionMethod(), request -> List.of());
+
+        // A client that knows the id of a session may read it, and everybody may ask for the state of the nodes.
         List.of(
-                        SessionServiceGrpc.getRenewSessionsMethod(),
                         SessionServiceGrpc.getGetSessionMethod(),
-                        SessionServiceGrpc.getCloseSessionMethod(),
                         ClusterServiceGrpc.getGetNodeStatusMethod(),
                         ClusterServiceGrpc.getListNodeStatusesMethod(),
                         ClusterServiceGrpc.getListMembersMethod(),

@@ -5,6 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.access.AccessKeyspace;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.api.convert.RequestValidator;
@@ -26,7 +27,6 @@ import io.holdfast.v1.ListPrincipalsRequest;
 import io.holdfast.v1.ListPrincipalsResponse;
 import java.security.SecureRandom;
 import java.util.HexFormat;
-import java.util.Objects;
 
 /** Implements the gRPC service for principals and their permissions. */
 final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
@@ -47,7 +47,7 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
 
     @Override
     public void getCaller(GetCallerRequest request, StreamObserver<GetCallerResponse> out) {
-        Caller caller = Objects.requireNonNullElse(Caller.CURRENT.get(), Caller.ANYBODY);
+        Caller caller = Caller.current();
         router.readHere(
                 AccessServiceGrpc.getGetCallerMethod(),
                 out,
@@ -68,14 +68,20 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
                 out,
                 it -> table -> ListPrincipalsResponse.newBuilder()
                         .addAllPrincipals(AccessKeyspace.of(table).principals())
-                        .setIsRequired(AccessKeyspace.of(table).policy().isRequired()),
+                        .setIsRequired(AccessKeyspace.of(table).policy().isRequired())
+                        .setAreIdsBound(AccessKeyspace.of(table).policy().areIdsBound()),
                 (Answer<ListPrincipalsResponse.Builder> answer) ->
                         answer.value().setHeader(responses.header(answer)).build());
     }
 
     @Override
     public void changeAccess(ChangeAccessRequest request, StreamObserver<ChangeAccessResponse> out) {
-        router.submit(AccessServiceGrpc.getChangeAccessMethod(), request, out, this::command, this::changed);
+        router.submit(
+                AccessServiceGrpc.getChangeAccessMethod(),
+                request,
+                out,
+                this::command,
+                answer -> changed(request, answer));
     }
 
     private Command command(ChangeAccessRequest request) {
@@ -85,7 +91,7 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
             case DELETE_PRINCIPAL -> name(fields, "delete_principal", request.getDeletePrincipal());
             case ADD_TOKEN -> check(fields, "add_token", request.getAddToken());
             case REMOVE_TOKEN -> check(fields, "remove_token", request.getRemoveToken());
-            case IS_REQUIRED -> {}
+            case IS_REQUIRED, ARE_IDS_BOUND -> {}
             case CHANGE_NOT_SET -> fields.require(false, "change", "missing", "one of the fields of the request");
         }
         fields.done();
@@ -128,7 +134,11 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
         fields.require(Names.isName(name), field, "'" + name + "'", Names.LIMIT);
     }
 
-    private ChangeAccessResponse changed(Answer<Outcome> answer) {
+    private ChangeAccessResponse changed(ChangeAccessRequest request, Answer<Outcome> answer) {
+        int level = store.featureLevel().value();
+        if (request.hasAreIdsBound() && level < FeatureLevel.CLOSED_GATES) {
+            throw ResponseMapper.failure(new Outcome.FeatureLevelTooLow(FeatureLevel.CLOSED_GATES, level));
+        }
         if (!(answer.value() instanceof Outcome.KeyspaceReply reply)) {
             throw ResponseMapper.failure(answer.value());
         }

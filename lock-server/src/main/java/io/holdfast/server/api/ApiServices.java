@@ -35,8 +35,9 @@ public final class ApiServices {
             Operations operations,
             WatchHub watchers,
             Runnable onTooLarge) {
-        CommandMapper commands =
-                new CommandMapper(() -> store.readStale(LockTable::clockNanos).value());
+        CommandMapper commands = new CommandMapper(
+                () -> store.readStale(LockTable::clockNanos).value(),
+                () -> store.featureLevel().value());
         ResponseMapper responses = new ResponseMapper(identity.nodeId(), cluster::clusterId);
         sessions = new SessionEndpoint(store, router, commands, responses, config);
         backups = new BackupSender(identity.nodeId(), operations, BACKUP_TIMEOUT);

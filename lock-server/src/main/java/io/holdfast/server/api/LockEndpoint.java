@@ -59,6 +59,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** Implements the gRPC service for locks. */
 final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
@@ -129,8 +130,11 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                 ? Duration.ZERO
                 : Duration.ofNanos(ttl(acquire.owner(), ttlMillis).toNanos() / REQUESTS_PER_TTL);
         Duration wait = blockMillis == 0 || most.toMillis() < blockMillis ? most : Duration.ofMillis(blockMillis);
+        UnaryOperator<Command> fromCaller = router.fromCaller();
         return new Operation<>(
-                false, wait, limit -> store.acquire(acquire, limit).thenApply(toResponse));
+                false,
+                wait,
+                limit -> store.acquire(fromCaller.apply(acquire), limit).thenApply(toResponse));
     }
 
     /** {@return the TTL of the owner's lease; zero for a session that this node does not know (yet)} */
@@ -177,7 +181,8 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
             BiFunction<Answer<Outcome>, Boolean, A> toResponse) {
         router.route(method, request, out, () -> {
             Command command = toCommand.apply(request);
-            return Operation.write(() -> store.submit(command)
+            UnaryOperator<Command> fromCaller = router.fromCaller();
+            return Operation.write(() -> store.submit(fromCaller.apply(command))
                     .thenCompose(answer -> isShared(answer.value()).thenApply(it -> toResponse.apply(answer, it))));
         });
     }

@@ -15,7 +15,6 @@ import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.Owner;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -41,7 +40,7 @@ final class ReleaseByToken {
         // it answered the first attempt.
         Command ofNobody = toCommand.apply(
                 Owner.newBuilder().setId(UUID.randomUUID().toString()).build());
-        Caller caller = Objects.requireNonNullElse(Caller.CURRENT.get(), Caller.ANYBODY);
+        Caller caller = Caller.current();
         // A token never changes its owner, so the release ends the hold that was read, or none.
         return Operation.write(() -> store.read(table -> names.stream()
                         .flatMap(name -> table.origin(new LockName(name), new FencingToken(token)).stream())

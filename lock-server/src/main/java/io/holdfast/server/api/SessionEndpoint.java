@@ -46,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** Implements the gRPC service for sessions and for the renewal of leases. */
 final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
@@ -110,9 +111,10 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
     public void renewLeases(RenewLeasesRequest request, StreamObserver<RenewLeasesResponse> out) {
         router.route(SessionServiceGrpc.getRenewLeasesMethod(), request, out, () -> {
             List<Command> renewals = commands.renewLeases(request);
+            UnaryOperator<Command> fromCaller = router.fromCaller();
             return Operation.write(() -> {
                 List<CompletableFuture<Answer<Outcome>>> answers = renewals.stream()
-                        .map(renewal -> store.submit(renewal).toCompletableFuture())
+                        .map(renewal -> store.submit(fromCaller.apply(renewal)).toCompletableFuture())
                         .toList();
                 return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                         .thenApply(done -> responses.leasesRenewed(

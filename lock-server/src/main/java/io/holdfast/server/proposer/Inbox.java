@@ -203,6 +203,7 @@ final class Inbox {
 
     private static boolean isRenewal(PendingOperation pending) {
         return pending instanceof PendingOperation.Write write
-                && (write.command() instanceof Command.RenewHold || write.command() instanceof Command.RenewSessions);
+                && (write.command().plain() instanceof Command.RenewHold
+                        || write.command().plain() instanceof Command.RenewSessions);
     }
 }

@@ -74,7 +74,7 @@ public final class MemoryStore implements ReplicatedStore {
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> acquire(Command.Once acquire, Duration block) {
+    public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block) {
         return worked(proposer.acquire(acquire, block));
     }
 

@@ -31,7 +31,8 @@ sealed interface PendingOperation {
             implements PendingOperation {
         /** {@return whether this is an acquire that can wait in the queue} */
         boolean canWait() {
-            return (command instanceof Command.Acquire || command instanceof Command.AcquireAll) && !block.isZero();
+            Command plain = command.plain();
+            return (plain instanceof Command.Acquire || plain instanceof Command.AcquireAll) && !block.isZero();
         }
 
         @Override

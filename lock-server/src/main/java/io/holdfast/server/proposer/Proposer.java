@@ -153,7 +153,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> acquire(Command.Once acquire, Duration block) {
+    public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block) {
         return enqueue(acquire, block, this);
     }
 

@@ -38,11 +38,11 @@ public interface ReplicatedStore {
     /**
      * Executes an acquire and, if it is queued, waits for the lock.
      *
-     * @param acquire a {@link Command.Acquire} or a {@link Command.AcquireAll}
+     * @param acquire a {@link Command.Acquire} or a {@link Command.AcquireAll}, with or without its sender
      * @param block how long to wait; after that the outcome is {@link Outcome.Queued}
      * @return the outcome
      */
-    CompletionStage<Answer<Outcome>> acquire(Command.Once acquire, Duration block);
+    CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block);
 
     /**
      * Reads the state on the leader. The result contains everything that was answered before this call: the read waits

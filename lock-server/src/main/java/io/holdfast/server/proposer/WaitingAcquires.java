@@ -67,7 +67,7 @@ final class WaitingAcquires {
      * @param deliveries receives a task for each request that is answered early
      */
     void add(PendingOperation.Write write, Answer<Outcome> queued, List<Runnable> deliveries) {
-        Command.Once acquire = (Command.Once) write.command();
+        Command.Once acquire = (Command.Once) write.command().plain();
         // An acquire of several locks gets and loses all of them together, so the events of the first lock are enough.
         Key key = new Key(acquire.owner(), acquire.name());
         synchronized (acquires) {

@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -118,8 +119,15 @@ public final class LeaderRouter {
             Function<Answer<Outcome>, A> toResponse) {
         route(method, request, out, () -> {
             Command command = toCommand.apply(request);
-            return Operation.write(() -> store.submit(command).thenApply(toResponse));
+            UnaryOperator<Command> fromCaller = fromCaller();
+            return Operation.write(() -> store.submit(fromCaller.apply(command)).thenApply(toResponse));
         });
+    }
+
+    /** {@return a function that names the caller of the present request in a command, just before it is submitted} */
+    public UnaryOperator<Command> fromCaller() {
+        Caller caller = Caller.current();
+        return command -> caller.sends(command, store.featureLevel().value());
     }
 
     /** Reads the lock table on the leader. The first function checks the request, as for {@link #submit}. */

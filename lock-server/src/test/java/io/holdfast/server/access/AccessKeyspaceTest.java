@@ -69,7 +69,34 @@ class AccessKeyspaceTest {
                 .containsExactly(
                         Map.entry("principal:ops", bytes("0a036f7073 12020805 12020803 1a0a0a05ff000a0d0110e807")),
                         Map.entry("principal:x", bytes("0a0178 1206080112026f2f")),
-                        Map.entry("settings", "8 5ec2e7 true"));
+                        Map.entry("settings", "8 5ec2e7 true bound"));
+    }
+
+    @Test
+    void ids_are_not_bound_if_the_principals_are_older_than_the_setting() {
+        LockTable upgraded = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
+        Command first = new Command.OnKeyspace(
+                "access", AccessKeyspace.encode(rules("a", Permission.READ, "").build(), 1, "5ec2e7"));
+        Command bind = new Command.OnKeyspace(
+                "access",
+                AccessKeyspace.encode(
+                        ChangeAccessRequest.newBuilder().setAreIdsBound(true).build(), 1, "00"));
+        var unused = upgraded.apply(
+                new Position(1, 0, 0),
+                List.of(
+                        new Command.RaiseFeatureLevel(FeatureLevel.ZOOKEEPER),
+                        first,
+                        bind,
+                        new Command.RaiseFeatureLevel(FeatureLevel.NEWEST),
+                        first));
+
+        assertThat(AccessKeyspace.of(upgraded).records()).contains(Map.entry("settings", "2 5ec2e7 false"));
+
+        unused = upgraded.apply(new Position(2, 0, 0), List.of(bind));
+        Changes changes = upgraded.takeChanges();
+        LockTable restored = LockTable.restore(Limits.DEFAULT, changes.store(), changes.present(), NodeKeyspaces.ALL);
+
+        assertThat(AccessKeyspace.of(restored).policy().areIdsBound()).isTrue();
     }
 
     private static String bytes(String hex) {

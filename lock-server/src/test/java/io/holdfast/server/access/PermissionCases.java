@@ -35,7 +35,11 @@ public final class PermissionCases {
     private PermissionCases() {}
 
     /** What the manual says about a method. */
-    public record Row(Permission permission, boolean isForAllLocks) {
+    public record Row(Permission permission, boolean isForAllLocks, boolean isForSession) {
+        public Row(Permission permission, boolean isForAllLocks) {
+            this(permission, isForAllLocks, false);
+        }
+
         /** {@return the token of a principal that has just this permission} */
         public String token() {
             return isForAllLocks || permission == PERMISSION_UNSPECIFIED
@@ -48,6 +52,10 @@ public final class PermissionCases {
          * method}
          */
         public Optional<String> otherToken() {
+            if (isForSession) {
+                // The request names no lock. OwnershipTest tries the permission for other locks.
+                return Optional.of(tokenOf(Permission.WATCH, ""));
+            }
             return permission == PERMISSION_UNSPECIFIED ? Optional.empty() : Optional.of(tokenOf(permission, "stock/"));
         }
     }
@@ -65,13 +73,14 @@ public final class PermissionCases {
                     permission.find()
                             ? Permission.valueOf(permission.group(1).toUpperCase(Locale.ROOT))
                             : PERMISSION_UNSPECIFIED,
-                    row.group(2).contains("all locks"));
+                    row.group(2).contains("all locks"),
+                    row.group(2).contains("that the session holds"));
             WORD.matcher(row.group(1)).results().forEach(it -> rows.put(it.group(1), found));
         }
         return rows;
     }
 
-    private static String tokenOf(Permission permission, String prefix) {
+    static String tokenOf(Permission permission, String prefix) {
         return "token-" + permission.getNumber() + "-" + (prefix.isEmpty() ? "all" : prefix.replace("/", ""))
                 + "-0123456789";
     }

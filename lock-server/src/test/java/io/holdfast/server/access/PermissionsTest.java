@@ -10,6 +10,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerCall;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -43,6 +44,7 @@ import io.holdfast.v1.WatchRequest;
 import io.holdfast.v1.WatchResponse;
 import io.holdfast.v1.WatchServiceGrpc;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -164,6 +166,67 @@ class PermissionsTest {
                         .getPermissions(0)
                         .getPermission())
                 .isEqualTo(Permission.ADMIN);
+    }
+
+    @Test
+    void a_stream_gets_no_event_from_after_the_removal_of_its_token() throws Exception {
+        PermissionCases.create(door, access);
+        String token = new PermissionCases.Row(Permission.WATCH, false).token();
+        List<Object> sent = new ArrayList<>();
+        CheckedCall<WatchRequest, WatchResponse> call = new CheckedCall<>(
+                new RecordingCall(sent),
+                access,
+                AccessControl.headers(token),
+                access.byToken(token).orElseThrow(),
+                access.policy());
+        call.check(WatchRequest.newBuilder().setPrefix("orders/").build());
+        call.sendMessage(WatchResponse.getDefaultInstance());
+
+        PermissionCases.change(
+                door,
+                access,
+                ChangeAccessRequest.newBuilder()
+                        .setRemoveToken(PermissionCases.token("p2-orders", token))
+                        .build());
+        call.sendMessage(WatchResponse.getDefaultInstance());
+        call.recheck();
+
+        assertThat(sent).containsExactly(WatchResponse.getDefaultInstance(), Status.Code.UNAUTHENTICATED);
+    }
+
+    /** A watch that records its messages and the code of its end. */
+    private static final class RecordingCall extends ServerCall<WatchRequest, WatchResponse> {
+        private final List<Object> sent;
+
+        RecordingCall(List<Object> sent) {
+            this.sent = sent;
+        }
+
+        @Override
+        public void request(int count) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(WatchResponse message) {
+            sent.add(message);
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            sent.add(status.getCode());
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public MethodDescriptor<WatchRequest, WatchResponse> getMethodDescriptor() {
+            return WatchServiceGrpc.getWatchMethod();
+        }
     }
 
     @Test

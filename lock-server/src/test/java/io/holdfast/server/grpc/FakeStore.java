@@ -79,7 +79,7 @@ public final class FakeStore implements ReplicatedStore {
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> acquire(Command.Once acquire, Duration block) {
+    public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block) {
         return ask((Command) acquire, block);
     }
 

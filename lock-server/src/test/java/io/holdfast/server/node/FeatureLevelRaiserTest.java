@@ -213,7 +213,7 @@ class FeatureLevelRaiserTest {
         }
 
         @Override
-        public CompletionStage<Answer<Outcome>> acquire(Command.Once acquire, Duration block) {
+        public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block) {
             throw new AssertionError("nobody acquires here");
         }
 

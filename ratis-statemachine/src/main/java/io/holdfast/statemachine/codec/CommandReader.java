@@ -50,8 +50,15 @@ final class CommandReader {
     }
 
     Command next() {
-        int field = in.begin(BodyRecord.COMMANDS_FIELD_NUMBER).nextField();
+        return command(BodyRecord.COMMANDS_FIELD_NUMBER, true);
+    }
+
+    private Command command(int outerField, boolean canHaveSender) {
+        int field = in.begin(outerField).nextField();
         CommandCase kind = CommandCase.forNumber(field);
+        if (kind == CommandCase.FROM_PRINCIPAL && !canHaveSender) {
+            throw new IllegalArgumentException("it has two senders");
+        }
         if (kind == null || !in.has(field)) {
             in.requireEnd("CommandRecord");
             throw new IllegalArgumentException("it has no command");
@@ -110,6 +117,7 @@ final class CommandReader {
             case ON_KEYSPACE ->
                 new Command.OnKeyspace(
                         in.text(1), in.bytes(2), in.has(3) ? Optional.of(identified(3)) : Optional.empty(), in.flag(4));
+            case FROM_PRINCIPAL -> new Command.FromPrincipal(in.text(1), command(2, false));
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("it has no command");
         };
     }

@@ -28,8 +28,16 @@ final class CommandWriter {
 
     /** Writes a command as an element of the list in the body of an entry. */
     void write(Command command) {
-        out.begin(BodyRecord.COMMANDS_FIELD_NUMBER);
+        write(BodyRecord.COMMANDS_FIELD_NUMBER, command);
+    }
+
+    private void write(int field, Command command) {
+        out.begin(field);
         switch (command) {
+            case Command.FromPrincipal it -> {
+                begin(CommandCase.FROM_PRINCIPAL).text(1, it.principal());
+                write(2, it.command());
+            }
             case Command.Acquire it -> acquire(it);
             case Command.Release it ->
                 begin(CommandCase.RELEASE, it).number(4, token(it.token())).number(5, it.permits());

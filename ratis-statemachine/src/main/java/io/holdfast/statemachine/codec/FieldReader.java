@@ -19,7 +19,7 @@ final class FieldReader {
     /** The lowest bits of a tag contain the wire type, and the others the number of the field. */
     static final int TYPE_BITS = 3;
 
-    private static final int MAX_DEPTH = 6;
+    private static final int MAX_DEPTH = 8;
     private static final char REPLACEMENT = '\ufffd';
 
     private final byte[] bytes;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * has its default value.
  */
 final class FieldWriter {
-    private static final int MAX_DEPTH = 6;
+    private static final int MAX_DEPTH = 8;
 
     private final byte @Nullable [] bytes;
     private int size;

@@ -154,6 +154,12 @@ public final class ImageCodec {
                 .setRestores(store.restores())
                 .setFinished(memory(store.finished()))
                 .setEnded(memory(store.ended()));
+        if (!store.finishedUndated().equals(StoreImage.Memory.UNUSED)) {
+            out.setFinishedUndated(memory(store.finishedUndated()));
+        }
+        if (!store.finishedOfKeyspaces().equals(StoreImage.Memory.UNUSED)) {
+            out.setFinishedOfKeyspaces(memory(store.finishedOfKeyspaces()));
+        }
         store.limits()
                 .forEach((limit, most) -> out.addLimits(
                         LimitRecord.newBuilder().setLimit(limit(limit)).setMost(most)));
@@ -179,7 +185,11 @@ public final class ImageCodec {
                 memory(known(store.getEnded())),
                 events(known(store.getEvents())),
                 limits,
-                store.getRestores());
+                store.getRestores(),
+                store.hasFinishedUndated() ? memory(known(store.getFinishedUndated())) : StoreImage.Memory.UNUSED,
+                store.hasFinishedOfKeyspaces()
+                        ? memory(known(store.getFinishedOfKeyspaces()))
+                        : StoreImage.Memory.UNUSED);
     }
 
     private static EventsRecord.Builder events(StoreImage.Events events) {
@@ -415,11 +425,14 @@ public final class ImageCodec {
     private static PastRecord.Builder past(FinishedRequest request) {
         return PastRecord.newBuilder()
                 .setAnswer(Objects.requireNonNull(ANSWER_KINDS.get(request.answer())))
-                .setToken(request.token());
+                .setToken(request.token())
+                .setContent(request.content());
     }
 
     private static FinishedRequest past(PastRecord past) {
         return new FinishedRequest(
-                value(FinishedRequest.Answer.class, "ANSWER_KIND_", known(past).getAnswer()), past.getToken());
+                value(FinishedRequest.Answer.class, "ANSWER_KIND_", known(past).getAnswer()),
+                past.getToken(),
+                past.getContent());
     }
 }

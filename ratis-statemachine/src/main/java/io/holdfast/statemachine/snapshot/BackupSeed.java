@@ -42,7 +42,7 @@ public final class BackupSeed {
             var unused = live.restore(Limits.DEFAULT, keyspaces);
             StoreImage store = live.store();
             long index = store.appliedIndex() + indexesAhead;
-            live.write(new Changes(store.at(index).restored(), List.of(), List.of(), 1, 1, 1));
+            live.write(new Changes(store.at(index).restored(), List.of(), List.of(), List.of()));
             Checkpoints checkpoints = Checkpoints.in(root);
             Path draft = checkpoints.draft(TERM, index);
             live.checkpoint(draft);

@@ -133,9 +133,9 @@ final class LiveStore implements AutoCloseable {
             for (ImageKey key : changes.gone()) {
                 batch.delete(KeyCodec.encode(key));
             }
-            batch.deleteRange(KeyCodec.finished(0), KeyCodec.finished(changes.firstFinished()));
-            batch.deleteRange(KeyCodec.ended(0), KeyCodec.ended(changes.firstEnded()));
-            batch.deleteRange(KeyCodec.event(0), KeyCodec.event(changes.firstEvent()));
+            for (Changes.Range range : changes.forgotten()) {
+                batch.deleteRange(KeyCodec.encode(range.from()), KeyCodec.encode(range.to()));
+            }
             db.write(withoutLog, batch);
         } catch (RocksDBException e) {
             throw failure("written", e);

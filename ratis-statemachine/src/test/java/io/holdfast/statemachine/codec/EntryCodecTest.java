@@ -40,7 +40,8 @@ class EntryCodecTest {
             "/log-format-3.properties",
             "/log-format-4.properties",
             "/log-format-5.properties",
-            "/log-format-6.properties");
+            "/log-format-6.properties",
+            "/log-format-9.properties");
 
     static List<String> names() {
         return List.copyOf(SAMPLES.keySet());
@@ -166,9 +167,9 @@ class EntryCodecTest {
 
     @Test
     void an_unknown_command_is_rejected_and_not_skipped() throws IOException {
-        CommandRecord unknown = CommandRecord.parseFrom(new byte[] {(byte) 0x92, 1, 0}); // field 18, empty message
+        CommandRecord unknown = CommandRecord.parseFrom(new byte[] {(byte) 0x9a, 1, 0}); // field 19, empty message
 
-        assertCorrupt(body(unknown), "CommandRecord has an unknown field 18");
+        assertCorrupt(body(unknown), "CommandRecord has an unknown field 19");
         assertCorrupt(body(CommandRecord.getDefaultInstance()), "it has no command");
     }
 

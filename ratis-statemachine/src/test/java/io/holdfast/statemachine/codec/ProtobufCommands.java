@@ -25,6 +25,7 @@ import io.holdfast.log.v1.AcquireRecord;
 import io.holdfast.log.v1.CloseSessionRecord;
 import io.holdfast.log.v1.CommandRecord;
 import io.holdfast.log.v1.ConvertRecord;
+import io.holdfast.log.v1.FromPrincipalRecord;
 import io.holdfast.log.v1.GiveUpAllRecord;
 import io.holdfast.log.v1.GiveUpRecord;
 import io.holdfast.log.v1.HandOffRecord;
@@ -80,6 +81,10 @@ final class ProtobufCommands {
             case Command.Proclaim it -> out.setProclaim(proclaim(it));
             case Command.HandOff it -> out.setHandOff(handOff(it));
             case Command.Revoke it -> out.setRevoke(revoke(it));
+            case Command.FromPrincipal it ->
+                out.setFromPrincipal(FromPrincipalRecord.newBuilder()
+                        .setPrincipal(it.principal())
+                        .setCommand(write(it.command())));
             case Command.SetLimit it -> out.setSetLimit(setLimit(it));
             case Command.OnKeyspace it -> out.setOnKeyspace(onKeyspace(it));
         }
@@ -118,6 +123,10 @@ final class ProtobufCommands {
             case REVOKE -> revoke(known(record.getRevoke()));
             case SET_LIMIT -> setLimit(known(record.getSetLimit()));
             case ON_KEYSPACE -> onKeyspace(known(record.getOnKeyspace()));
+            case FROM_PRINCIPAL ->
+                new Command.FromPrincipal(
+                        known(record.getFromPrincipal()).getPrincipal(),
+                        read(record.getFromPrincipal().getCommand()));
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("it has no command");
         };
     }

@@ -57,6 +57,9 @@ final class SampleEntries {
         Command repeatable = new Command.OnKeyspace(
                 "redis", new Bytes("4:ping"), Optional.of((RequestIdentity.Identified) IDENTIFIED), true);
         entries.put("6-on-keyspace-with-id", new Entry(-2, 17 * SECOND, List.of(repeatable)));
+        Command sent =
+                new Command.FromPrincipal("shop", new Command.Release(OWNER, NAME, IDENTIFIED, Optional.empty()));
+        entries.put("9-from-principal", new Entry(-2, 17 * SECOND, List.of(sent)));
         return entries;
     }
 

@@ -211,12 +211,7 @@ final class MemoryNode implements DoorContext {
         Changes changes = table.takeChanges();
         changes.gone().forEach(saved::remove);
         changes.present().forEach(image -> saved.put(image.key(), image));
-        saved.keySet().removeIf(key -> switch (key) {
-            case ImageKey.OfFinished it -> it.ordinal() < changes.firstFinished();
-            case ImageKey.OfEnded it -> it.ordinal() < changes.firstEnded();
-            case ImageKey.OfEvent it -> it.ordinal() < changes.firstEvent();
-            default -> false;
-        });
+        changes.forgotten().forEach(it -> saved.subMap(it.from(), it.to()).clear());
         List<Object> expected = List.of(table.digest(), table.bytes());
         for (Iterable<Image> images : List.of(table.images(), saved.values())) {
             table = LockTable.restore(Limits.DEFAULT, changes.store(), images, List.of(TreeKeyspace.TYPE));

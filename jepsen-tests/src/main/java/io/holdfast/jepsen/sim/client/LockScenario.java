@@ -84,12 +84,31 @@ final class LockScenario {
         List<Long> calls = wanted.stream()
                 .map(lock -> client.invoke(Action.ACQUIRE, new SimulatedLease.Hold(lock.lock(), lock.mode(), 0)))
                 .toList();
-        BiConsumer<Long, LocalLease> granted = (token, lease) -> hold(
-                wanted.stream()
-                        .map(lock -> new SimulatedLease.Hold(lock.lock(), lock.mode(), token))
-                        .toList(),
-                lease);
+        BiConsumer<Long, LocalLease> granted = (token, lease) -> {
+            if (wanted.getFirst().mode().kind() == RecordedMode.Kind.SHARED && client.random.oneIn(4)) {
+                reuseForExclusive(owner, first.name(), tag);
+            }
+            hold(
+                    wanted.stream()
+                            .map(lock -> new SimulatedLease.Hold(lock.lock(), lock.mode(), token))
+                            .toList(),
+                    lease);
+        };
         new SimulatedAcquire(client, calls, acquire, giveUp, granted, client::next).send(ttlNanos, wait);
+    }
+
+    /** Asks for the exclusive lock with the tag of a shared acquire, as a program does whose key is a job id. */
+    private void reuseForExclusive(LeaseOwner owner, LockName name, RequestIdentity tag) {
+        Command acquire = new Command.Acquire(owner, name, tag, ttlNanos, 0, client.name());
+        long call = client.invoke(Action.ACQUIRE, new SimulatedLease.Hold(name.value(), RecordedMode.EXCLUSIVE, 0));
+        client.router.<Outcome>send(store -> store.submit(acquire), 0, end -> {
+            if (end instanceof SimulatedRouter.End.Answered<Outcome> it
+                    && it.answer() instanceof Outcome.Granted granted) {
+                client.recordGrant(call, granted.hold().token().value(), client.lease(ttlNanos, it.sent()));
+            } else {
+                client.recorder.ended(call, Answer.FAILED, "the tag of another request");
+            }
+        });
     }
 
     private void hold(List<SimulatedLease.Hold> holds, LocalLease granted) {

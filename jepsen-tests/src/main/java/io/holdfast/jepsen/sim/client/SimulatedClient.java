@@ -89,7 +89,9 @@ public final class SimulatedClient {
     }
 
     RequestIdentity.Identified newTag(long issuedAt) {
-        return new RequestIdentity.Identified(new RequestId(random.any(), random.any()), issuedAt);
+        RequestId id = new RequestId(random.any(), random.any());
+        boolean isUndated = behavior.omitsIssueTimes() && id.low() % 2 == 0;
+        return new RequestIdentity.Identified(id, isUndated ? RequestIdentity.Identified.UNDATED : issuedAt);
     }
 
     /** Records the start of a call. */

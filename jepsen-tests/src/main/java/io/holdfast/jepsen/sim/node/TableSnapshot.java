@@ -30,12 +30,7 @@ record TableSnapshot(long index, long term, StoreImage store, NavigableMap<Image
         NavigableMap<ImageKey, Image> all = new TreeMap<>(records);
         changes.present().forEach(image -> all.put(image.key(), image));
         changes.gone().forEach(all::remove);
-        all.subMap(new ImageKey.OfFinished(1), new ImageKey.OfFinished(changes.firstFinished()))
-                .clear();
-        all.subMap(new ImageKey.OfEnded(1), new ImageKey.OfEnded(changes.firstEnded()))
-                .clear();
-        all.subMap(new ImageKey.OfEvent(1), new ImageKey.OfEvent(changes.firstEvent()))
-                .clear();
+        changes.forgotten().forEach(it -> all.subMap(it.from(), it.to()).clear());
         return new TableSnapshot(atIndex, atTerm, changes.store(), all, newDigest);
     }
 

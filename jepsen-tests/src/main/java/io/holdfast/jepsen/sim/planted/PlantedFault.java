@@ -42,6 +42,12 @@ public enum PlantedFault {
     FORGETS_REQUESTS(
             "a finished request is executed again when it arrives again",
             new Break("io.holdfast.core.history.ExpiringIdMap", "find", Advices.FindsNothing.class)),
+    FORGETS_UNDATED_REQUESTS(
+            "a store without room forgets a request that has no issue time, and executes its retry",
+            new Break("io.holdfast.core.RequestHistory", "refusalOfUndated", Advices.FindsNothing.class)),
+    TRUSTS_IDS(
+            "an id that returns with another mode gets the answer of the first request",
+            new Break("io.holdfast.core.RequestHistory", "isIdInUse", Advices.ReturnsFalse.class)),
     READS_WITHOUT_BARRIER(
             "a node that believes to be the leader answers reads from its own state",
             new Break("io.holdfast.jepsen.sim.node.SimulatedNode", "isServing", Advices.TrustsItself.class),

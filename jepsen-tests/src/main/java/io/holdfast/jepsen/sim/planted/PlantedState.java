@@ -87,6 +87,9 @@ public final class PlantedState {
                 store.finished(),
                 store.ended(),
                 store.events(),
-                store.limits());
+                store.limits(),
+                store.restores(),
+                store.finishedUndated(),
+                store.finishedOfKeyspaces());
     }
 }

@@ -3,6 +3,7 @@ package io.holdfast.server.api.convert;
 import com.google.protobuf.ByteString;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -38,6 +39,7 @@ import io.holdfast.v1.Terms;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -56,13 +58,16 @@ public final class CommandMapper {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final LongSupplier leaseTimeNanos;
+    private final IntSupplier featureLevel;
 
     /**
      * Creates a mapper.
      *
      * @param leaseTimeNanos the present lease time, for requests that do not say when they were issued
+     * @param featureLevel the present feature level
      */
-    public CommandMapper(LongSupplier leaseTimeNanos) {
+    public CommandMapper(LongSupplier leaseTimeNanos, IntSupplier featureLevel) {
+        this.featureLevel = featureLevel;
         this.leaseTimeNanos = leaseTimeNanos;
     }
 
@@ -387,8 +392,10 @@ public final class CommandMapper {
     }
 
     private RequestIdentity.Identified identified(RequestTag tag) {
+        boolean isUndated = tag.getIssuedAt() == 0 && featureLevel.getAsInt() >= FeatureLevel.CLOSED_GATES;
         return new RequestIdentity.Identified(
-                new RequestId(longAt(tag.getId(), 0), longAt(tag.getId(), Long.BYTES)), issuedAt(tag.getIssuedAt()));
+                new RequestId(longAt(tag.getId(), 0), longAt(tag.getId(), Long.BYTES)),
+                isUndated ? RequestIdentity.Identified.UNDATED : issuedAt(tag.getIssuedAt()));
     }
 
     private long issuedAt(long leaseTime) {

@@ -365,6 +365,12 @@ public final class ResponseMapper {
                 ApiException.because(
                         ErrorReason.ALREADY_ANSWERED,
                         "the client has reported that it received the answer to this request");
+            case Outcome.OtherRequest it ->
+                ApiException.invalid(List.of(new Violation(
+                        "tag",
+                        "that of a request with other locks, mode, permits, TTL or token",
+                        "a new one, or a new Idempotency-Key, unless the request is an unchanged retry")));
+            case Outcome.NotPermitted it -> denied(it);
             case Outcome.LimitReached it -> ApiException.limit(it.what(), it.limit());
             case Outcome.Deferred it -> throw new IllegalArgumentException("the proposer answers no deferred command");
             case Outcome.FeatureLevelTooLow it ->
@@ -385,6 +391,22 @@ public final class ResponseMapper {
                 ApiException.invalid(List.of(new Violation(
                         "tag", "that of another request", "one that only this request and its retries use")));
         };
+    }
+
+    private static ApiException denied(Outcome.NotPermitted refusal) {
+        // The name of the lock is left out, because the caller may have no permission to read it.
+        String why = refusal.lock().isPresent()
+                ? "does not have the permission acquire for each lock that the session holds or would get"
+                : "cannot use this session or owner id, because it belongs to another principal; use the same principal"
+                        + " for all requests of an owner, or allow this with 'holdfast auth unbind'";
+        return ApiException.because(
+                ErrorReason.ACCESS_DENIED,
+                "principal '" + refusal.principal() + "' " + why,
+                Map.of(
+                        "permission",
+                        refusal.lock().isPresent() ? "acquire" : "admin",
+                        "principal",
+                        refusal.principal()));
     }
 
     private static RuntimeException mismatch(Outcome outcome) {
