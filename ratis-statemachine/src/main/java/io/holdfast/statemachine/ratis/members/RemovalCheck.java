@@ -9,6 +9,7 @@ import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -98,7 +99,12 @@ public final class RemovalCheck {
 
     private boolean saveIfRemoved() {
         try (PeerProbe probe = new PeerProbe(config, check)) {
-            boolean isRemoved = new ProbeRound(config.nodeId(), probe.ask(others())).isCertainlyNoMember();
+            ProbeRound round = new ProbeRound(config.nodeId(), probe.ask(others()));
+            // The leader can be a member that this node has missed. Only that leader could send the entry about it.
+            round.informed()
+                    .flatMap(node -> node.members().stream())
+                    .forEach(it -> config.tls().addMembers(List.of(it.raftAddress(), it.clientAddress())));
+            boolean isRemoved = round.isCertainlyNoMember();
             if (isRemoved) {
                 SavedMembership.REMOVED.write(config.folder());
             }
