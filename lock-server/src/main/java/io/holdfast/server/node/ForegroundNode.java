@@ -9,6 +9,7 @@ import java.security.Security;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +39,13 @@ public final class ForegroundNode {
     private static final Duration ADDRESS_TIMEOUT = Duration.ofMinutes(2);
 
     private static final long ADDRESS_POLL_MILLIS = 1_000;
+
+    /** In seconds. The JVM reads the security property of this name, and gRPC the system property. */
+    private static final String ADDRESS_TTL = "networkaddress.cache.ttl";
+
+    /** Nothing replaces these threads, and without one of them the node would look healthy but not work. */
+    private static final Set<String> ESSENTIAL_THREADS =
+            Set.of("holdfast-proposer", "holdfast-watch", "holdfast-bootstrap", "holdfast-raft-port");
 
     private final Duration addressTimeout;
     private final PrintStream err;
@@ -77,8 +85,15 @@ public final class ForegroundNode {
     public static int run(Path file, boolean rejoin, PrintStream err, StopSignals signals) throws InterruptedException {
         // The JVM remembers a failed lookup for 10 s by default. It reads this setting before its first lookup.
         Security.setProperty("networkaddress.cache.negative.ttl", "1");
+        // The JVM and gRPC each remember an address for 30 s, but a restarted pod has a new one at once.
+        if (System.getProperty(ADDRESS_TTL) == null && Security.getProperty(ADDRESS_TTL) == null) {
+            Security.setProperty(ADDRESS_TTL, "2");
+            System.setProperty(ADDRESS_TTL, "2");
+        }
         PlainLog.install();
-        return new ForegroundNode(err, Runtime.getRuntime()::halt).run(file, rejoin, signals);
+        ForegroundNode process = new ForegroundNode(err, Runtime.getRuntime()::halt);
+        Thread.setDefaultUncaughtExceptionHandler(process::threadFailed);
+        return process.run(file, rejoin, signals);
     }
 
     /**
@@ -190,6 +205,14 @@ public final class ForegroundNode {
             LOG.warn(
                     "The node has not stopped completely after {} ms; the process ends anyway",
                     STOP_TIMEOUT.toMillis());
+        }
+    }
+
+    /** Receives an exception that has ended a thread. */
+    void threadFailed(Thread thread, Throwable failure) {
+        failure.printStackTrace(err);
+        if (ESSENTIAL_THREADS.contains(thread.getName())) {
+            endings.add(new Ending.Failure("its thread " + thread.getName() + " has failed: " + failure));
         }
     }
 

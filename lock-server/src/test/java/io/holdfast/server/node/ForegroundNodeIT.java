@@ -56,6 +56,23 @@ class ForegroundNodeIT {
     }
 
     @Test
+    void the_node_stops_if_an_essential_thread_fails() throws Exception {
+        ServerConfig config = TestNode.config(root, "n1", root.resolve("data"));
+        CompletableFuture<Integer> exit = run(config.file(), false);
+        await().atMost(PATIENCE).until(() -> isListening(config));
+        Thread proposer = Thread.getAllStackTraces().keySet().stream()
+                .filter(it -> it.getName().endsWith("proposer"))
+                .findFirst()
+                .orElseThrow();
+
+        process.threadFailed(Thread.currentThread(), new StackOverflowError("harmless"));
+        process.threadFailed(proposer, new StackOverflowError("deep"));
+
+        assertThat(exit).succeedsWithin(PATIENCE).isEqualTo(ForegroundNode.FAILED);
+        assertThat(err.toString(UTF_8)).contains("the node stops: its thread holdfast-proposer has failed");
+    }
+
+    @Test
     void a_second_signal_ends_the_process_at_once() throws Exception {
         CompletableFuture<Integer> exit = run(TestNode.file(root, "n1", root.resolve("data")), false);
         Consumer<String> signal = signals.get();

@@ -14,6 +14,7 @@ import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -66,6 +67,7 @@ final class LiveStore implements AutoCloseable {
                 .setWriteBufferSize(16 * MEGABYTE)
                 .setMaxBackgroundJobs(2)
                 .setKeepLogFileNum(2)
+                .setMaxLogFileSize(MEGABYTE) // otherwise RocksDB starts a new log only when it is opened
                 // RocksDB would allocate 4 MiB in advance, which can fail on a nearly full disk.
                 .setAllowFAllocate(false)
                 .setMaxManifestFileSize(4 * MEGABYTE)
@@ -101,12 +103,21 @@ final class LiveStore implements AutoCloseable {
             Path target = folder.resolve(file.getFileName());
             // RocksDB never changes .sst files after it has written them, but it changes some of the others.
             if (file.getFileName().toString().endsWith(".sst")) {
-                Files.createLink(target, file);
+                linkOrCopy(file, target);
             } else {
                 Files.copy(file, target);
             }
         }
         return new LiveStore(folder, false);
+    }
+
+    /** Some file systems have no hard links. RocksDB then copies the files of a checkpoint too. */
+    private static void linkOrCopy(Path file, Path target) throws IOException {
+        try {
+            Files.createLink(target, file);
+        } catch (FileSystemException | UnsupportedOperationException e) {
+            Files.copy(file, target);
+        }
     }
 
     /**

@@ -20,26 +20,44 @@ import org.slf4j.LoggerFactory;
 final class NativeLibrary {
     private static final Logger LOG = LoggerFactory.getLogger(NativeLibrary.class);
 
+    private static boolean isLoaded;
+
     private NativeLibrary() {}
 
     /**
      * Loads the native code, unless this process has loaded it already.
      *
      * @param folder folder for the file, which is deleted afterwards
+     * @throws IOException if the code cannot run from any folder
      */
-    static void load(Path folder) throws IOException {
+    static synchronized void load(Path folder) throws IOException {
         // RocksDB looks for the file under another name than in the jar.
         Path file = folder.resolve(Environment.getJniLibraryFileName("rocksdbjni"));
         try {
             Files.createDirectories(folder);
-            unpack(file);
-            RocksDB.loadLibrary(List.of(folder.toString()));
+            if (!isLoaded) {
+                unpack(file);
+                RocksDB.loadLibrary(List.of(folder.toString()));
+            }
         } catch (IOException | UnsatisfiedLinkError e) {
             // The disk can be full. The node must start all the same, because it may be able to free space.
             LOG.info("Native code cannot run from {}, trying the temporary folder: {}", folder, e.getMessage());
-            RocksDB.loadLibrary();
+            loadFromTemporaryFolder(folder);
         } finally {
             Files.deleteIfExists(file);
+        }
+        isLoaded = true;
+    }
+
+    private static void loadFromTemporaryFolder(Path tried) throws IOException {
+        try {
+            RocksDB.loadLibrary();
+        } catch (UnsatisfiedLinkError | RuntimeException e) {
+            throw new IOException(
+                    "the native code of RocksDB cannot run from " + tried + " or the temporary folder ("
+                            + e.getMessage() + "); set ROCKSDB_SHAREDLIB_DIR to a writable folder that is not"
+                            + " mounted with noexec",
+                    e);
         }
     }
 
