@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,11 +98,11 @@ final class LeaseTable {
         return new Outcome.SessionClosed();
     }
 
-    Outcome renew(Command.RenewSessions renew) {
+    Outcome renew(Command.RenewSessions renew, Predicate<SessionId> isPermitted) {
         List<SessionId> gone = new ArrayList<>();
         for (SessionId id : renew.sessions()) {
             LeaseState.OfSession session = expireDueOrGet(id);
-            if (session == null) {
+            if (session == null || !isPermitted.test(id)) {
                 gone.add(id);
             } else {
                 renew(session);

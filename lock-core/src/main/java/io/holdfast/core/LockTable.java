@@ -161,11 +161,13 @@ public final class LockTable {
 
     private Outcome execute(Command command, KeyspaceEntry keyspaces) {
         return switch (command) {
+            case Command.FromPrincipal(String sender, Command.RenewSessions renew) ->
+                leases.renew(renew, id -> ownership.refusalOfSession(sender, id).isEmpty());
             case Command.FromPrincipal sent -> execute(sent.command(), keyspaces);
             case Command.Once once -> requests.run(once);
             case Command.OpenSession open -> leases.open(open);
             case Command.CloseSession close -> leases.close(close);
-            case Command.RenewSessions renew -> leases.renew(renew);
+            case Command.RenewSessions renew -> leases.renew(renew, id -> true);
             case Command.RenewHold renew -> requests.renew(renew);
             case Command.Revoke revoke -> requests.revoke(revoke);
             case Command.SetLimit set -> requests.setLimit(set);
@@ -197,6 +199,10 @@ public final class LockTable {
      */
     public boolean isFromHolder(Command command) {
         return switch (command) {
+            case Command.FromPrincipal(String sender, Command.RenewSessions it) ->
+                it.sessions().stream()
+                        .anyMatch(id -> state.sessions.get(id) != null
+                                && ownership.refusalOfSession(sender, id).isEmpty());
             case Command.FromPrincipal it -> ownership.refusal(it).isEmpty() && isFromHolder(it.command());
             case Command.OnKeyspace on -> keyspaceOf(on).isFromHolder(on.command());
             case Command.RenewSessions it -> it.sessions().stream().anyMatch(id -> state.sessions.get(id) != null);

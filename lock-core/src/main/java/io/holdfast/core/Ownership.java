@@ -5,6 +5,7 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.LeaseRights;
+import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.SessionId;
@@ -26,9 +27,7 @@ final class Ownership {
     /** Refuses a command, with or without its sender. */
     Optional<Outcome> refusal(Command command) {
         Optional<Outcome> ofSender = command instanceof Command.FromPrincipal sent
-                ? rightsOf(sent.principal())
-                        .or(() -> Optional.of(LeaseRights.NONE))
-                        .flatMap(rights -> refusal(sent.principal(), rights, sent.command()))
+                ? refusal(sent.principal(), sent.command())
                 : Optional.empty();
         return ofSender.or(() -> switch (command.plain()) {
             case Command.Acquire it -> refusalOfNewLocks(it.owner(), it);
@@ -38,49 +37,48 @@ final class Ownership {
         });
     }
 
-    private Optional<Outcome> refusal(String sender, LeaseRights rights, Command command) {
+    private Optional<Outcome> refusal(String sender, Command command) {
         return switch (command) {
-            case Command.OpenSession it -> refusalOfSessions(sender, rights, List.of(it.session()));
-            case Command.CloseSession it -> refusalOfSessions(sender, rights, List.of(it.session()));
-            case Command.RenewSessions it -> refusalOfSessions(sender, rights, it.sessions());
-            case Command.RenewHold it -> refusalOfOwner(sender, rights, it.owner(), List.of(it.name()));
-            case Command.Once it -> refusalOfOwner(sender, rights, it.owner(), it.names());
+            case Command.OpenSession it -> refusalOfSession(sender, it.session());
+            case Command.CloseSession it -> refusalOfSession(sender, it.session());
+            // One refused session must not end the others of its client, so each is checked when it is renewed.
+            case Command.RenewSessions it -> Optional.empty();
+            case Command.RenewHold it -> refusalOfOwner(sender, it.owner(), List.of(it.name()), it.token());
+            case Command.Release it -> refusalOfOwner(sender, it.owner(), it.names(), it.token());
+            case Command.ReleaseAll it -> refusalOfOwner(sender, it.owner(), it.names(), it.token());
+            case Command.Once it -> refusalOfOwner(sender, it.owner(), it.names(), Optional.empty());
             default -> throw new IllegalArgumentException("this command uses no lease: " + command.getClass());
         };
     }
 
-    /** These commands concern all locks of a session. */
-    private Optional<Outcome> refusalOfSessions(String sender, LeaseRights rights, List<SessionId> ids) {
-        for (SessionId id : ids) {
-            LeaseState.OfSession session = state.sessions.get(id);
-            if (session == null || session.isDue(state.clockNanos())) {
-                continue;
-            }
-            if (isForeign(session, sender, rights)) {
-                return Optional.of(new Outcome.NotPermitted(sender, Optional.empty()));
-            }
-            Optional<LockName> outside = session.lockOutside(rights);
-            if (outside.isPresent()) {
-                return Optional.of(new Outcome.NotPermitted(sender, outside));
-            }
+    /** Refuses a command that concerns all locks of a session. */
+    Optional<Outcome> refusalOfSession(String sender, SessionId id) {
+        LeaseState.OfSession session = state.sessions.get(id);
+        if (session == null || session.isDue(state.clockNanos())) {
+            return Optional.empty();
         }
-        return Optional.empty();
+        LeaseRights rights = rightsOf(sender).orElse(LeaseRights.NONE);
+        return isForeign(session, sender, rights)
+                ? Optional.of(new Outcome.NotPermitted(sender, Optional.empty()))
+                : session.lockOutside(rights).map(name -> new Outcome.NotPermitted(sender, Optional.of(name)));
     }
 
     private Optional<Outcome> refusalOfOwner(
-            String sender, LeaseRights rights, LeaseOwner owner, List<LockName> names) {
+            String sender, LeaseOwner owner, List<LockName> names, Optional<FencingToken> token) {
+        LeaseRights rights = rightsOf(sender).orElse(LeaseRights.NONE);
         boolean isForeign = owner instanceof LeaseOwner.OfSession it
                 ? isForeign(state.sessions.get(it.session()), sender, rights)
-                : names.stream().anyMatch(name -> isForeign(leaseOf(owner, name), sender, rights));
+                : names.stream().anyMatch(name -> isForeign(leaseOf(owner, name, token), sender, rights));
         return isForeign ? Optional.of(new Outcome.NotPermitted(sender, Optional.empty())) : Optional.empty();
     }
 
-    private @Nullable LeaseState leaseOf(LeaseOwner owner, LockName name) {
+    /** A former holder that names its token does not refer to a later hold or waiter with the same owner id. */
+    private @Nullable LeaseState leaseOf(LeaseOwner owner, LockName name, Optional<FencingToken> token) {
         CommandContext context = CommandContext.of(null, state.lock(name), owner);
         if (context.hold() != null) {
-            return context.hold().lease;
+            return context.hold().hasToken(token) ? context.hold().lease : null;
         }
-        return context.waiter() == null ? null : context.waiter().lease;
+        return context.waiter() == null || token.isPresent() ? null : context.waiter().lease;
     }
 
     /** A lease from a client without a principal belongs to no principal. */
@@ -103,7 +101,7 @@ final class Ownership {
                 .flatMap(rights -> command.names().stream()
                         .filter(name -> !rights.covers(name))
                         .findFirst())
-                .map(name -> new Outcome.NotPermitted(session.principal(), Optional.of(name)));
+                .map(name -> new Outcome.NotPermitted("", Optional.of(name)));
     }
 
     private Optional<LeaseRights> rightsOf(String principal) {

@@ -143,7 +143,9 @@ final class ModelComparison {
         CycleCheck.check(got, table);
         assertThat(CycleCheck.without(got)).isEqualTo(naive.apply(position, commands));
         assertThat(replay.apply(position, commands)).isEqualTo(got);
+        // The model has confirmed these two refusals of a copy. The first request still has its outcome.
         standing.filter(it -> !(got.outcomes().get(0) instanceof Outcome.AlreadyAnswered))
+                .filter(it -> !(got.outcomes().get(0) instanceof Outcome.OtherRequest))
                 .ifPresent(it -> assertThat(withoutTimes(it))
                         .as("the state before")
                         .isEqualTo(withoutTimes(got.outcomes().get(0))));

@@ -210,7 +210,11 @@ final class NaiveLockService extends NaiveTransfers {
             if (command instanceof Command.AcquireAll it
                     && mine.lockSet != null
                     && mine.lockSet.answers(it.request())) {
-                return hasTtl && mine.lease.ttl != it.ttlNanos();
+                boolean hasModes = mine.lockSet.claims.stream()
+                        .allMatch(part -> it.locks().stream()
+                                .anyMatch(lock -> lock.name().equals(part.name)
+                                        && lock.terms().mode().equals(part.terms.mode())));
+                return !hasModes || (hasTtl && mine.lease.ttl != it.ttlNanos());
             }
         }
         return false;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** A retry has one effect or is refused, whatever else the store has to remember (invariant I6). */
 class RetryMemoryTest {
     private static final int MEMORY = 16;
-    private static final Duration TTL = ofSeconds(600);
+    private static final Duration TTL = Duration.ofMinutes(10);
     private static final LeaseOwner OWNER = new LeaseOwner.OneShot("A");
     private static final Outcome OTHER = new Outcome.OtherRequest();
 

@@ -328,7 +328,7 @@ public final class AuthCommand {
             footer = {
                 "",
                 "New clusters start like this. After an upgrade, first make sure that no two principals share an owner"
-                        + " or a session.",
+                        + " or a session. Redis keys stay open to all principals that may acquire them.",
                 "",
                 "Examples:",
                 "  holdfast auth bind"

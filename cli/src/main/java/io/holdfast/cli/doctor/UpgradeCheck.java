@@ -18,6 +18,7 @@ final class UpgradeCheck {
     /** The highest feature level of this version. */
     static final int NEWEST_LEVEL = 9;
 
+    private static final int PRINCIPALS_LEVEL = 4;
     private static final int STORE_LIMIT_LEVEL = 5;
     private static final int ETCD_LEVEL = 7;
     private static final int ZOOKEEPER_LEVEL = 8;
@@ -54,11 +55,18 @@ final class UpgradeCheck {
                 it -> addLimits(level, it, messages),
                 () -> messages.add("limits for the memory of the store then begin above its use, which is not known:"
                         + " repeat this check with the permission read, while a node of this version leads"));
+        if (level >= PRINCIPALS_LEVEL && level < SHARES_LEVEL) {
+            messages.add(
+                    "with permissions, a session is then renewed only by a principal that may acquire all its locks");
+        }
         if (level >= ETCD_LEVEL && level < SHARES_LEVEL) {
             messages.add("each etcd key with a lease then is a lock, and needs about 500 bytes and its value more");
         }
         if (level >= ZOOKEEPER_LEVEL && level < SHARES_LEVEL) {
             messages.add("a ZooKeeper lock node with an unknown name is then refused while another protocol is ahead");
+        }
+        if (level < SHARES_LEVEL) {
+            messages.add("above about 3,800 changes a second without tag.issued_at, further ones are then refused");
         }
         return new Finding(
                 "upgrade",

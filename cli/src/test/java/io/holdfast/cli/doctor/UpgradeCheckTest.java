@@ -17,6 +17,12 @@ class UpgradeCheckTest {
     }
 
     @Test
+    void it_names_the_new_refusals_of_sessions_and_retries() {
+        assertThat(String.join("\n", UpgradeCheck.changes(8, Optional.empty()).messages()))
+                .contains("may acquire all its locks", "without tag.issued_at");
+    }
+
+    @Test
     void it_knows_the_changes_of_the_newest_level() {
         assertThat(UpgradeCheck.NEWEST_LEVEL).isEqualTo(FeatureLevel.NEWEST);
     }

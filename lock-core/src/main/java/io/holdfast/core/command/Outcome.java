@@ -190,7 +190,7 @@ public sealed interface Outcome {
     /**
      * The sessions were renewed, except those that do not exist.
      *
-     * @param gone the sessions that do not exist: expired, closed, or never opened
+     * @param gone the sessions that do not exist (expired, closed, or never opened), or that the sender may not renew
      */
     record SessionsRenewed(List<SessionId> gone) implements Outcome {
         public SessionsRenewed {
@@ -282,7 +282,7 @@ public sealed interface Outcome {
     /**
      * A principal may not use this session or hold; nothing changed.
      *
-     * @param principal the principal
+     * @param principal the sender; empty if the principal of the session lacks the permission
      * @param lock a lock for which it has no permission; empty if the lease belongs to another principal
      */
     record NotPermitted(String principal, Optional<LockName> lock) implements Outcome {}

@@ -24,6 +24,7 @@ import io.holdfast.v1.ProclaimRequest;
 import io.holdfast.v1.ReleaseAllRequest;
 import io.holdfast.v1.ReleaseRequest;
 import io.holdfast.v1.RenewLeasesRequest;
+import io.holdfast.v1.RenewLeasesResponse;
 import io.holdfast.v1.RenewRequest;
 import io.holdfast.v1.RenewSessionsRequest;
 import io.holdfast.v1.RequestTag;
@@ -82,6 +83,7 @@ class OwnershipTest {
                 .forEach(use -> assertThatThrownBy(() -> use.accept(colleague))
                         .hasMessageContainingAll("PERMISSION_DENIED", "belongs to another principal"));
 
+        assertThat(renewsSession(colleague)).isFalse();
         assertThat(Stream.of("orders/1", "orders/2")).allMatch(this::isHeld);
     }
 
@@ -109,6 +111,8 @@ class OwnershipTest {
         assertThatThrownBy(() -> acquire(stranger, SESSION, "stock/1"))
                 .as("a lock that would keep the holder from renewing")
                 .hasMessageContaining("PERMISSION_DENIED");
+        assertThat(renewsSession(stranger)).isFalse();
+        assertThat(renewsSession(colleague)).isTrue();
         assertThat(isHeld("orders/1")).isTrue();
 
         release(colleague, ONE_SHOT, "orders/2");
@@ -121,11 +125,48 @@ class OwnershipTest {
         allow("a/", "orders/", "orders/0", "z/");
         acquire(holder, SESSION, "a/1");
         acquire(holder, SESSION, "z/1");
-        usesOfSession().get(1).accept(holder);
+        assertThat(renewsSession(holder)).isTrue();
 
         allow("a/", "orders/0", "z/");
 
-        assertThatThrownBy(() -> usesOfSession().get(1).accept(holder)).hasMessageContaining("PERMISSION_DENIED");
+        assertThat(renewsSession(holder)).isFalse();
+    }
+
+    @Test
+    void a_refused_lease_does_not_stop_the_renewal_of_the_others() {
+        acquire(colleague, ONE_SHOT, "orders/3");
+        RenewRequest.Builder hold = RenewRequest.newBuilder().setOwnerId(ONE_SHOT.getId());
+
+        RenewLeasesResponse renewed = sessions(colleague)
+                .renewLeases(RenewLeasesRequest.newBuilder()
+                        .addSessionIds(SESSION_ID)
+                        .addHolds(hold.setName("orders/2"))
+                        .addHolds(hold.setName("orders/3"))
+                        .build());
+
+        assertThat(renewed.getGoneSessionsCount()).isOne();
+        assertThat(renewed.getGoneHoldsList()).containsExactly(0);
+    }
+
+    @Test
+    void a_former_holder_with_the_same_owner_id_learns_that_it_holds_nothing() {
+        ReleaseRequest stale = ReleaseRequest.newBuilder()
+                .setOwner(ONE_SHOT)
+                .setName("orders/2")
+                .setToken(1)
+                .setTag(tag())
+                .build();
+
+        assertThat(locks(colleague).release(stale).hasNotHeld()).isTrue();
+    }
+
+    private static boolean renewsSession(Channel client) {
+        return sessions(client)
+                        .renewSessions(RenewSessionsRequest.newBuilder()
+                                .addSessionIds(SESSION_ID)
+                                .build())
+                        .getGoneCount()
+                == 0;
     }
 
     private void allow(String... prefixes) {
@@ -145,14 +186,6 @@ class OwnershipTest {
     private List<Consumer<Channel>> usesOfSession() {
         return List.of(
                 this::open,
-                it -> sessions(it)
-                        .renewSessions(RenewSessionsRequest.newBuilder()
-                                .addSessionIds(SESSION_ID)
-                                .build()),
-                it -> sessions(it)
-                        .renewLeases(RenewLeasesRequest.newBuilder()
-                                .addSessionIds(SESSION_ID)
-                                .build()),
                 it -> sessions(it)
                         .closeSession(CloseSessionRequest.newBuilder()
                                 .setSessionId(SESSION_ID)

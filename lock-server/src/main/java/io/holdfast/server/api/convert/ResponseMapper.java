@@ -216,6 +216,7 @@ public final class ResponseMapper {
                     }
                 }
                 case Outcome.NotHeld it -> response.addGoneHolds(i);
+                case Outcome.NotPermitted it -> response.addGoneHolds(i);
                 case Outcome.SessionsRenewed it ->
                     it.gone().forEach(session -> response.addGoneSessions(ViewMapper.id(session)));
                 case Outcome other -> throw failure(other);
@@ -401,7 +402,10 @@ public final class ResponseMapper {
                         + " for all requests of an owner, or allow this with 'holdfast auth unbind'";
         return ApiException.because(
                 ErrorReason.ACCESS_DENIED,
-                "principal '" + refusal.principal() + "' " + why,
+                (refusal.principal().isEmpty()
+                                ? "the principal of the session "
+                                : "principal '" + refusal.principal() + "' ")
+                        + why,
                 Map.of(
                         "permission",
                         refusal.lock().isPresent() ? "acquire" : "admin",
