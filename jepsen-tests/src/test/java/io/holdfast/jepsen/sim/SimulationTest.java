@@ -79,7 +79,7 @@ class SimulationTest {
     @Test
     @Tag("slow")
     void a_violation_is_reported_with_a_short_history() {
-        List<String> story = found(PlantedFault.RELEASES_FOR_ANYBODY, 2, true);
+        List<String> story = found(PlantedFault.RELEASES_FOR_ANYBODY, 1, true);
 
         assertThat(story).hasSizeLessThan(60);
         assertThat(story.getFirst()).endsWith("breaks a rule:");
