@@ -20,6 +20,7 @@ import io.holdfast.jepsen.wire.WireGrant;
 import io.holdfast.v1.GetNodeStatusResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -39,7 +40,7 @@ class BackupIT {
     private final String after = Names.fresh("after");
 
     /** What is known of the lost cluster: its backup, a lock that was held then, and the last grant of all. */
-    private record Past(Shell.Ended backup, WireGrant heldBefore, WireGrant grantedLast) {}
+    private record Past(Shell.Ended backup, WireGrant heldBefore, WireGrant grantedLast, long epoch) {}
 
     @Test
     void a_backup_of_a_loaded_cluster_is_restored_to_three_fresh_nodes() {
@@ -89,7 +90,7 @@ class BackupIT {
         // Tokens grow over the whole store: the last one is the greatest.
         WireGrant grantedLast = client.mustAcquire(client.request(after, LASTING, Duration.ZERO));
         assertThat(grantedLast.token()).isGreaterThan(Long.parseLong(backup.field("lastToken")));
-        return new Past(backup, heldBefore, grantedLast);
+        return new Past(backup, heldBefore, grantedLast, Instant.now().getEpochSecond());
     }
 
     private void restore(NodeProcess node, Path file, Past past) {
@@ -99,6 +100,8 @@ class BackupIT {
                         "--config",
                         node.config().toString(),
                         "--force-new-epoch",
+                        "--epoch",
+                        Long.toString(past.epoch()),
                         "-o",
                         "json")
                 .orFail();
@@ -119,8 +122,7 @@ class BackupIT {
         assertThat(status.getDigest())
                 .as("digest of " + node.id())
                 .isEqualTo(past.backup().field("digest"));
-        assertThat(status.getAppliedIndex())
-                .isEqualTo(Long.parseLong(past.backup().field("index")) + (1L << 34));
+        assertThat(status.getAppliedIndex()).isEqualTo((past.epoch() + 1) << 14);
         node.kill();
     }
 

@@ -80,7 +80,7 @@ public final class FakeStore implements ReplicatedStore {
 
     @Override
     public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block) {
-        return ask((Command) acquire, block);
+        return ask(acquire, block);
     }
 
     private synchronized CompletionStage<Answer<Outcome>> ask(Command command, Duration block) {
