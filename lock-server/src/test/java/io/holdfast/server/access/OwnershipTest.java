@@ -78,7 +78,7 @@ class OwnershipTest {
                         usesOfSession(),
                         usesOfHold(SESSION, "orders/1"),
                         usesOfHold(ONE_SHOT, "orders/2"),
-                        List.of(renewal()))
+                        List.<Consumer<Channel>>of(OwnershipTest::renew))
                 .flatMap(List::stream)
                 .forEach(use -> assertThatThrownBy(() -> use.accept(colleague))
                         .hasMessageContainingAll("PERMISSION_DENIED", "belongs to another principal"));
@@ -89,7 +89,7 @@ class OwnershipTest {
 
     @Test
     void its_own_principal_and_administrators_can() {
-        renewal().accept(holder);
+        renew(holder);
         release(as(Permission.ADMIN, ""), ONE_SHOT, "orders/2");
         usesOfSession().forEach(use -> use.accept(holder));
 
@@ -226,8 +226,8 @@ class OwnershipTest {
                                 .build()));
     }
 
-    private static Consumer<Channel> renewal() {
-        return it -> locks(it)
+    private static void renew(Channel client) {
+        var unused = locks(client)
                 .renew(RenewRequest.newBuilder()
                         .setOwnerId(ONE_SHOT.getId())
                         .setName("orders/2")
