@@ -170,7 +170,7 @@ final class CounterClients {
         }
         for (Process process : processes) {
             if (!process.waitFor(20, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
+                process.toHandle().destroyForcibly(); // leaves the stream open for the thread that reads it
             }
         }
         for (Thread thread : threads) {

@@ -116,7 +116,8 @@ final class Driver implements AutoCloseable {
 
     @Override
     public void close() {
-        process.destroyForcibly();
+        // Process.destroyForcibly would close the streams, and the threads that read them would fail.
+        process.toHandle().destroyForcibly();
     }
 
     @Override
