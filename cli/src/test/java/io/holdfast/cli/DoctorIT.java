@@ -157,6 +157,7 @@ final class DoctorIT {
                 .contains("\nok       folder        " + folder.resolve("fresh") + " can be used")
                 .contains("\nok       ports         free")
                 .contains("to reach the disk")
+                .contains("\nok       rocksdb       its native code can run")
                 .contains("0 of 1 other nodes run; a new cluster starts when all of them do");
         assertThat(folder.resolve("fresh")).as("nothing is created").doesNotExist();
 

@@ -8,10 +8,13 @@ import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.node.PortChecks;
 import io.holdfast.server.node.StartCheck;
 import io.holdfast.server.node.StartException;
+import io.holdfast.statemachine.disk.Folders;
+import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,8 +42,8 @@ final class MachineDoctor {
     }
 
     /**
-     * Makes all checks, which take a second or two. Writes a small file to the data folder or its parent, and deletes
-     * it.
+     * Makes all checks, which take a second or two. Writes two files to the data folder or its parent, and deletes
+     * them.
      *
      * @param file the configuration of the node
      */
@@ -86,6 +89,9 @@ final class MachineDoctor {
                 isUsable
                         ? DiskCheck.check(config.data(), config.get(ConfigKeys.DISK_RESERVE))
                         : Finding.unknown("disk", "not checked: the folder cannot be used"));
+        if (isUsable) {
+            findings.add(rocksDb(config.data()));
+        }
         PortChecks.loopbackName(config).ifPresent(problem -> findings.add(Finding.problem("address", problem)));
         findings.add(members(config));
         return new Report(true, findings);
@@ -97,6 +103,21 @@ final class MachineDoctor {
         return feature >= OLDEST_JAVA
                 ? Finding.ok("jdk", found)
                 : Finding.problem("jdk", found + "; a node needs Java " + OLDEST_JAVA + " or newer");
+    }
+
+    /** Loads the native code as a node does. That fails if the folders are mounted with {@code noexec}. */
+    private static Finding rocksDb(Path data) {
+        try {
+            Path trial = Files.createTempDirectory(Folders.existing(data), ".holdfast-doctor-");
+            try {
+                StateStore.warmUp(trial);
+            } finally {
+                Folders.delete(trial);
+            }
+            return Finding.ok("rocksdb", "its native code can run");
+        } catch (IOException e) {
+            return Finding.problem("rocksdb", String.valueOf(e.getMessage()));
+        }
     }
 
     /**

@@ -15,6 +15,7 @@ public final class DamagedDataException extends IOException {
 
     private final transient Path file;
     private final long offset;
+    private final String damage;
 
     /**
      * Creates a message with the file, the damage and the next step.
@@ -29,6 +30,12 @@ public final class DamagedDataException extends IOException {
                 + " can replace its data with theirs: holdfast server --config FILE --rejoin");
         this.file = file;
         this.offset = offset;
+        this.damage = damage;
+    }
+
+    /** {@return what is wrong with the file} */
+    public String damage() {
+        return damage;
     }
 
     /** {@return the file} */

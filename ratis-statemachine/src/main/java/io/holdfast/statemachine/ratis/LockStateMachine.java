@@ -20,10 +20,10 @@ import io.holdfast.statemachine.ratis.snapshot.Snapshotter;
 import io.holdfast.statemachine.ratis.wire.FolderSync;
 import io.holdfast.statemachine.ratis.wire.RaftTrace;
 import io.holdfast.statemachine.ratis.wire.StoredLog;
+import io.holdfast.statemachine.snapshot.Checkpoint;
 import io.holdfast.statemachine.snapshot.LoadedTable;
 import io.holdfast.statemachine.snapshot.PinnedState;
 import io.holdfast.statemachine.snapshot.SnapshotChanges;
-import io.holdfast.statemachine.snapshot.StateFacts;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -257,8 +257,8 @@ public final class LockStateMachine extends BaseStateMachine {
     /** Gives the {@link Snapshotter} access to the lock table and to Ratis. */
     private final class SnapshotSource implements Snapshotter.Replica {
         @Override
-        public long appliedIndex() {
-            return read(LockTable::appliedIndex);
+        public <T> T read(Function<LockTable, T> query) {
+            return table.read(query);
         }
 
         @Override
@@ -267,16 +267,13 @@ public final class LockStateMachine extends BaseStateMachine {
         }
 
         @Override
-        public Snapshotter.ChangesWithFacts takeChangesWithFacts() {
-            return table.read(current -> {
-                SnapshotChanges changes = table.takeChanges();
-                return new Snapshotter.ChangesWithFacts(
-                        changes, StateFacts.of(current, changes.changes().store()));
+        public void announce(Checkpoint checkpoint) {
+            // Ratis does not ask for a checkpoint that has replaced a damaged one with the same index.
+            table.use(current -> {
+                if (checkpoint.index() == snapshots.index()) {
+                    snapshots.set(checkpoint);
+                }
             });
-        }
-
-        @Override
-        public void announce() {
             RatisSnapshots.announce(getServer().join(), getGroupId());
         }
 

@@ -103,7 +103,7 @@ final class LiveStore implements AutoCloseable {
             Path target = folder.resolve(file.getFileName());
             // RocksDB never changes .sst files after it has written them, but it changes some of the others.
             if (file.getFileName().toString().endsWith(".sst")) {
-                linkOrCopy(file, target);
+                linkOrCopy(file, target, Files::createLink);
             } else {
                 Files.copy(file, target);
             }
@@ -111,10 +111,15 @@ final class LiveStore implements AutoCloseable {
         return new LiveStore(folder, false);
     }
 
+    /** Gives an existing file a second name. */
+    interface Linker {
+        void link(Path name, Path existing) throws IOException;
+    }
+
     /** Some file systems have no hard links. RocksDB then copies the files of a checkpoint too. */
-    private static void linkOrCopy(Path file, Path target) throws IOException {
+    static void linkOrCopy(Path file, Path target, Linker linker) throws IOException {
         try {
-            Files.createLink(target, file);
+            linker.link(target, file);
         } catch (FileSystemException | UnsupportedOperationException e) {
             Files.copy(file, target);
         }
@@ -125,12 +130,28 @@ final class LiveStore implements AutoCloseable {
      *
      * @throws IOException if writing fails. The store can contain some of the records then, and must be closed
      */
-    @SuppressWarnings("ThreadPriorityCheck") // a hint only: threads that answer requests are more urgent
     void write(Changes changes) throws IOException {
+        write(changes.present());
         try (WriteBatch batch = new WriteBatch()) {
             batch.put(KeyCodec.store(), ImageCodec.encode(changes.store()));
+            for (ImageKey key : changes.gone()) {
+                batch.delete(KeyCodec.encode(key));
+            }
+            for (Changes.Range range : changes.forgotten()) {
+                batch.deleteRange(KeyCodec.encode(range.from()), KeyCodec.encode(range.to()));
+            }
+            db.write(withoutLog, batch);
+        } catch (RocksDBException e) {
+            throw failure("written", e);
+        }
+    }
+
+    /** Does the same for records that are new or changed. */
+    @SuppressWarnings("ThreadPriorityCheck") // a hint only: threads that answer requests are more urgent
+    void write(Iterable<Image> records) throws IOException {
+        try (WriteBatch batch = new WriteBatch()) {
             int count = 0;
-            for (Image image : changes.present()) {
+            for (Image image : records) {
                 if (++count % RECORDS_PER_TURN == 0) {
                     Thread.yield();
                 }
@@ -140,12 +161,6 @@ final class LiveStore implements AutoCloseable {
                     db.write(withoutLog, batch);
                     batch.clear();
                 }
-            }
-            for (ImageKey key : changes.gone()) {
-                batch.delete(KeyCodec.encode(key));
-            }
-            for (Changes.Range range : changes.forgotten()) {
-                batch.deleteRange(KeyCodec.encode(range.from()), KeyCodec.encode(range.to()));
             }
             db.write(withoutLog, batch);
         } catch (RocksDBException e) {

@@ -31,27 +31,44 @@ final class NativeLibrary {
      * @throws IOException if the code cannot run from any folder
      */
     static synchronized void load(Path folder) throws IOException {
-        // RocksDB looks for the file under another name than in the jar.
-        Path file = folder.resolve(Environment.getJniLibraryFileName("rocksdbjni"));
+        if (isLoaded) {
+            return;
+        }
         try {
-            Files.createDirectories(folder);
-            if (!isLoaded) {
-                unpack(file);
-                RocksDB.loadLibrary(List.of(folder.toString()));
-            }
+            loadFrom(Files.createDirectories(folder));
         } catch (IOException | UnsatisfiedLinkError e) {
             // The disk can be full. The node must start all the same, because it may be able to free space.
             LOG.info("Native code cannot run from {}, trying the temporary folder: {}", folder, e.getMessage());
             loadFromTemporaryFolder(folder);
-        } finally {
-            Files.deleteIfExists(file);
         }
         isLoaded = true;
     }
 
+    private static void loadFrom(Path folder) throws IOException {
+        // RocksDB looks for the file under another name than in the jar.
+        Path file = folder.resolve(Environment.getJniLibraryFileName("rocksdbjni"));
+        try {
+            unpack(file);
+            RocksDB.loadLibrary(List.of(folder.toString()));
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
     private static void loadFromTemporaryFolder(Path tried) throws IOException {
         try {
-            RocksDB.loadLibrary();
+            Path folder = Files.createTempDirectory("holdfast-native-");
+            try {
+                loadFrom(folder);
+                return;
+            } finally {
+                Files.delete(folder);
+            }
+        } catch (IOException | UnsatisfiedLinkError e) {
+            LOG.debug("Native code cannot run from the temporary folder", e);
+        }
+        try {
+            RocksDB.loadLibrary(); // knows ROCKSDB_SHAREDLIB_DIR and installed libraries
         } catch (UnsatisfiedLinkError | RuntimeException e) {
             throw new IOException(
                     "the native code of RocksDB cannot run from " + tried + " or the temporary folder ("

@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.snapshot;
 
 import io.holdfast.core.LockTable;
+import io.holdfast.core.image.Image;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.model.Limits;
 import io.holdfast.statemachine.disk.DamagedDataException;
@@ -47,6 +48,8 @@ public final class StateStore implements AutoCloseable {
     private final ReentrantLock writeLock = new ReentrantLock();
     private @Nullable LiveStore live;
     private long generation;
+    // True from refill until the next checkpoint: the live store shares no file with the checkpoints.
+    private boolean isRefilled;
 
     // Guards the folder with the checkpoints. It is held only for a short time, because Ratis waits for it.
     private final ReentrantLock folderLock = new ReentrantLock();
@@ -171,7 +174,7 @@ public final class StateStore implements AutoCloseable {
      * Loads the native code of RocksDB in advance, because this takes some time.
      *
      * @param folder an existing folder of this node, in which only an empty folder remains
-     * @throws IOException if the folder cannot be written
+     * @throws IOException if the folder cannot be written, or the code cannot run
      */
     public static void warmUp(Path folder) throws IOException {
         NativeLibrary.load(folder.resolve("native"));
@@ -183,6 +186,7 @@ public final class StateStore implements AutoCloseable {
     }
 
     private void closeLive() {
+        isRefilled = false;
         if (live != null) {
             live.close();
             live = null;
@@ -212,6 +216,7 @@ public final class StateStore implements AutoCloseable {
      * @param changes the changes since the previous checkpoint, or since the table was loaded
      * @return the checkpoint; empty if the table was replaced in the meantime
      * @throws FailedSyncException if the disk does not confirm. The node must stop
+     * @throws DamagedDataException if a file of the store is damaged. Only {@link #refill} repairs that
      * @throws IOException if writing fails. The caller must save the same changes again before any later ones
      */
     public Optional<Checkpoint> save(SnapshotChanges changes) throws IOException {
@@ -220,9 +225,10 @@ public final class StateStore implements AutoCloseable {
             if (changes.generation() != generation) {
                 return Optional.empty();
             }
-            Optional<Checkpoint> previous = checkpoints.newest();
+            Optional<Checkpoint> previous = isRefilled ? Optional.empty() : checkpoints.newest();
             LiveStore open = live;
             if (open == null) {
+                verifyNewest();
                 open = open(previous);
                 live = open;
             }
@@ -241,6 +247,49 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
+    /**
+     * Reads all files of the newest checkpoint. Later checkpoints share them, and would have the same damage.
+     *
+     * @throws DamagedDataException if a file is damaged or cannot be read
+     */
+    public void verifyNewest() throws DamagedDataException {
+        try {
+            Optional<Checkpoint> newest = newest();
+            if (newest.isPresent()) {
+                newest.get().verify();
+            }
+        } catch (IOException e) {
+            if (!isPaused()) {
+                throw e instanceof DamagedDataException damaged
+                        ? damaged
+                        : new DamagedDataException(checkpoints.folder(), -1, "it cannot be read: " + e);
+            }
+        }
+    }
+
+    /**
+     * Replaces the live store by one with all records of a table, so that the next checkpoint contains no earlier file.
+     * The caller must then {@link #save} the same changes.
+     *
+     * @param changes the changes that were just taken from the table
+     * @param records all records of the table, which must not change during the call
+     * @throws IOException if writing fails. This method must then be called again before the next save
+     */
+    public void refill(SnapshotChanges changes, Iterable<Image> records) throws IOException {
+        writeLock.lock();
+        try {
+            if (changes.generation() == generation) {
+                closeLive();
+                LiveStore empty = open(Optional.empty());
+                live = empty;
+                empty.write(records);
+                isRefilled = true;
+            }
+        } finally {
+            writeLock.unlock();
+        }
+    }
+
     private Optional<Checkpoint> publish(LiveStore from, SnapshotChanges changes, Optional<Checkpoint> previous)
             throws IOException {
         Path draft = checkpoints.draft(changes.term(), changes.index());
@@ -249,9 +298,15 @@ public final class StateStore implements AutoCloseable {
         Checkpoint.seal(draft, cluster, changes.term(), changes.index(), featureLevel, previous);
         folderLock.lock();
         try {
-            return isPaused
-                    ? Optional.empty()
-                    : Optional.of(checkpoints.publish(draft, changes.term(), changes.index()));
+            if (isPaused) {
+                return Optional.empty();
+            }
+            Path damaged = checkpoints.folder().resolve(draft.getFileName());
+            if (isRefilled && Files.exists(damaged)) {
+                checkpoints.delete(damaged);
+            }
+            isRefilled = false;
+            return Optional.of(checkpoints.publish(draft, changes.term(), changes.index()));
         } finally {
             folderLock.unlock();
         }

@@ -1,6 +1,7 @@
 package io.holdfast.statemachine.ratis;
 
 import static io.holdfast.statemachine.ratis.Replicas.acquire;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -14,12 +15,15 @@ import io.holdfast.statemachine.snapshot.PinnedState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.apache.ratis.server.storage.FileInfo;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -176,6 +180,66 @@ class RaftSnapshotIT {
     }
 
     @Test
+    void a_backup_and_a_requested_snapshot_replace_a_damaged_file() throws Exception {
+        replicas = Replicas.start(folder, 1);
+        commit("lock", 20);
+        snapshot(replicas.leader());
+
+        damage(newest("n1"));
+        try (PinnedState pin = replicas.leader().node().pinSnapshot().get()) {
+            pin.checkpoint().verify();
+        }
+        commit("more", 1);
+        snapshot(replicas.leader());
+        damage(newest("n1"));
+        assertThat(snapshot(replicas.leader()).isNew()).isTrue();
+
+        assertThat(replicas.leader().machine().getLatestSnapshot().getFiles())
+                .as("the files that a follower would get")
+                .map(FileInfo::getPath)
+                .isEqualTo(newest("n1").files());
+        assertRestartsWithTheSameState();
+    }
+
+    @Test
+    void automatic_snapshots_continue_after_a_file_was_damaged() throws Exception {
+        replicas = Replicas.of(folder, 1).withSnapshots(new SnapshotPolicy(1, 1, Duration.ZERO, 1_000));
+        replicas.startAll();
+        commit("lock", 1);
+        snapshot(replicas.leader());
+        damage(newest("n1"));
+
+        // RocksDB finds the damage when it merges files.
+        await().atMost(Replicas.PATIENCE.multipliedBy(2))
+                .pollInSameThread()
+                .ignoreExceptionsInstanceOf(DamagedDataException.class)
+                .untilAsserted(() -> {
+                    commit("more-" + replicas.leader().appliedIndex(), 1);
+                    newest("n1").verify();
+                });
+
+        assertRestartsWithTheSameState();
+    }
+
+    /** Changes the first record of each large file. Later checkpoints share these files. */
+    private static void damage(Checkpoint checkpoint) throws IOException {
+        for (Path file : checkpoint.files()) {
+            if (file.toString().endsWith(".sst")) {
+                Files.write(file, "damage".getBytes(UTF_8), StandardOpenOption.WRITE);
+            }
+        }
+    }
+
+    private void assertRestartsWithTheSameState() throws IOException {
+        assertThat(replicas.leader().machine().snapshotFailure()).isEmpty();
+        String state = replicas.agreement();
+        replicas.stopAll();
+        replicas.startAll();
+        replicas.leader();
+        assertThat(replicas.agreement()).isEqualTo(state);
+    }
+
+    @Test
     void a_pinned_snapshot_is_not_deleted() throws Exception {
         replicas = Replicas.of(folder, 1).withSnapshots(new SnapshotPolicy(1 << 30, 1, Duration.ZERO, 2));
         replicas.startAll();
@@ -225,7 +289,9 @@ class RaftSnapshotIT {
 
     private Checkpoint newest(String id) throws IOException {
         try (Stream<Path> checkpoints = Files.list(group(id).root().resolve("sm"))) {
-            return Checkpoint.open(checkpoints.max(Path::compareTo).orElseThrow());
+            return Checkpoint.open(checkpoints
+                    .max(Comparator.comparing(it -> Long.valueOf(it.toString().replaceAll(".*_", ""))))
+                    .orElseThrow());
         }
     }
 

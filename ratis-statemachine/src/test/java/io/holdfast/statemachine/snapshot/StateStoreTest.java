@@ -14,8 +14,10 @@ import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -206,6 +208,63 @@ class StateStoreTest {
         save(loaded, 1);
 
         assertThatThrownBy(() -> StateStore.check(root, "other")).hasMessageContaining("belongs to cluster test");
+    }
+
+    @Test
+    void a_save_reports_a_missing_file_as_damage_and_succeeds_after_a_refill() throws IOException {
+        LoadedTable loaded = reopen();
+        acquire(loaded, 20);
+        for (Path file : save(loaded, 1).orElseThrow().dataFiles()) {
+            Files.delete(file);
+        }
+        release(loaded, 5);
+        SnapshotChanges lost = take(loaded, 1);
+        assertThatThrownBy(() -> store().save(lost)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> store().save(lost)).isInstanceOf(DamagedDataException.class);
+        acquire(loaded, 1);
+
+        SnapshotChanges later = take(loaded, 1);
+        store().refill(later, loaded.table().images());
+
+        assertThat(store().save(later)).isPresent();
+        assertThat(digestOf(reopen())).isEqualTo(digestOf(loaded));
+    }
+
+    @Test
+    void the_log_of_rocksdb_does_not_grow_without_end() throws IOException {
+        LoadedTable loaded = reopen();
+        Path log = root.resolve("live/LOG");
+        long before = 0;
+        while (Files.size(log) >= before) {
+            before = Files.size(log);
+            assertThat(before).isLessThan(1_200_000);
+            acquire(loaded, 1);
+            save(loaded, 1);
+            store().deleteOld(1);
+        }
+    }
+
+    @Test
+    void a_file_is_copied_if_the_file_system_has_no_hard_links() throws IOException {
+        Path file = Files.writeString(root.resolve("1.sst"), "records");
+
+        LiveStore.linkOrCopy(file, root.resolve("2.sst"), (name, existing) -> {
+            throw new FileSystemException(name.toString(), existing.toString(), "Operation not supported");
+        });
+
+        assertThat(root.resolve("2.sst")).hasContent("records");
+    }
+
+    @Test
+    void the_native_code_is_unpacked_only_once() throws IOException {
+        reopen();
+        Path folder = Files.createDirectories(root.resolve("native"));
+        FileTime never = FileTime.fromMillis(0);
+        Files.setLastModifiedTime(folder, never);
+
+        reopen();
+
+        assertThat(Files.getLastModifiedTime(folder)).isEqualTo(never);
     }
 
     private LoadedTable reopen() throws IOException {

@@ -1,5 +1,7 @@
 package io.holdfast.statemachine.ratis.snapshot;
 
+import io.holdfast.core.LockTable;
+import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.ratis.config.SnapshotPolicy;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
 import io.holdfast.statemachine.snapshot.Checkpoint;
@@ -9,7 +11,9 @@ import io.holdfast.statemachine.snapshot.SnapshotChanges;
 import io.holdfast.statemachine.snapshot.StateFacts;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -19,6 +23,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,19 +64,19 @@ public final class Snapshotter implements AutoCloseable {
     // Changes that were taken from the lock table but are not saved yet. Only the thread uses them.
     private @Nullable SnapshotChanges unsaved;
 
+    // True from finding a damaged file until a snapshot of all records is saved. Only the thread uses it.
+    private boolean isDamaged;
+
     /** The lock table of this node and its connection to Ratis. */
     public interface Replica {
-        /** {@return log index of the last applied entry; 0 if there is none} */
-        long appliedIndex();
+        /** {@return the result of a query, during which no log entry is applied} */
+        <T> T read(Function<LockTable, T> query);
 
         /** {@return the records that changed since the previous call} */
         SnapshotChanges takeChanges();
 
-        /** {@return the same, and the facts of the state at that moment} This stops the log for longer. */
-        ChangesWithFacts takeChangesWithFacts();
-
         /** Tells Ratis that there is a new checkpoint, so that it deletes older log entries. */
-        void announce();
+        void announce(Checkpoint checkpoint);
 
         /** {@return whether a follower needs a checkpoint and can be receiving one} */
         boolean isSending();
@@ -80,7 +86,7 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /** The changes of a snapshot, and the facts of the state in it. */
-    public record ChangesWithFacts(SnapshotChanges changes, StateFacts facts) {}
+    private record ChangesWithFacts(SnapshotChanges changes, StateFacts facts) {}
 
     /** Work for the thread. */
     private interface Job<T> {
@@ -137,12 +143,15 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /**
-     * Takes a snapshot of the current state.
+     * Takes a snapshot of the current state, and verifies the files that it shares with the previous one.
      *
      * @return the newest snapshot. Fails with an {@link IOException} if there is no state yet or the disk fails
      */
     public CompletableFuture<SnapshotTaken> request() {
-        return submit(this::takeCurrent);
+        return submit(() -> {
+            verify();
+            return takeCurrent();
+        });
     }
 
     /**
@@ -178,10 +187,7 @@ public final class Snapshotter implements AutoCloseable {
 
     private <T> T run(Job<T> job) throws IOException {
         try {
-            if (unsaved != null) {
-                var unused = save(unsaved, 0, nanoTime.getAsLong());
-            }
-            return job.run();
+            return runOrRepair(job);
         } catch (FailedSyncException e) {
             replica.fail(String.valueOf(e.getMessage()));
             throw e;
@@ -191,20 +197,70 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
+    private <T> T runOrRepair(Job<T> job) throws IOException {
+        try {
+            if (unsaved != null && !isDamaged) {
+                var unused = save(unsaved, 0, nanoTime.getAsLong());
+            }
+            return job.run();
+        } catch (DamagedDataException e) {
+            if (isDamaged) {
+                throw e;
+            }
+            LOG.warn(
+                    "A file of the snapshot is damaged, so the whole state is saved again: {}: {}",
+                    e.file(),
+                    e.damage());
+            isDamaged = true;
+            return job.run();
+        }
+    }
+
+    private void verify() throws DamagedDataException {
+        if (!isDamaged) {
+            store.verifyNewest();
+        }
+    }
+
+    /**
+     * Takes the changes from the table. After damage it also writes all records. No entry is applied meanwhile, because
+     * a second copy of the state need not fit the heap (invariant I8).
+     */
+    private <T> T take(BiFunction<LockTable, SnapshotChanges, T> result) throws IOException {
+        try {
+            return replica.read(table -> {
+                SnapshotChanges changes = replica.takeChanges();
+                if (isDamaged) {
+                    try {
+                        store.refill(changes, table.images());
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                }
+                return result.apply(table, changes);
+            });
+        } catch (UncheckedIOException e) {
+            throw failed(Objects.requireNonNull(e.getCause()));
+        }
+    }
+
     private SnapshotTaken takeCurrent() throws IOException {
-        Optional<Checkpoint> newest = store.newest();
-        if (replica.appliedIndex() == newest.map(Checkpoint::index).orElse(0L)) {
+        Optional<Checkpoint> newest = isDamaged ? Optional.empty() : store.newest();
+        if (replica.read(LockTable::appliedIndex).longValue()
+                == newest.map(Checkpoint::index).orElse(0L)) {
             return newest.map(it -> new SnapshotTaken(it.term(), it.index(), false, 0, 0, 0, it.bytes()))
                     .orElseThrow(Snapshotter::noState);
         }
         long startNanos = nanoTime.getAsLong();
-        return saveNew(replica.takeChanges(), startNanos);
+        return saveNew(take((table, changes) -> changes), startNanos);
     }
 
     private PinnedState takePinned() throws IOException {
-        long savedIndex = store.newest().map(Checkpoint::index).orElse(0L);
+        verify();
+        long savedIndex = isDamaged ? 0 : store.newest().map(Checkpoint::index).orElse(0L);
         long startNanos = nanoTime.getAsLong();
-        ChangesWithFacts taken = replica.takeChangesWithFacts();
+        ChangesWithFacts taken = take((table, changes) -> new ChangesWithFacts(
+                changes, StateFacts.of(table, changes.changes().store())));
         if (taken.changes().index() != savedIndex) {
             var unused = saveNew(taken.changes(), startNanos);
         }
@@ -236,7 +292,8 @@ public final class Snapshotter implements AutoCloseable {
         Optional<Checkpoint> saved = write(changes);
         unsaved = null;
         Checkpoint checkpoint = saved.orElseThrow(Snapshotter::replaced);
-        replica.announce();
+        isDamaged = false;
+        replica.announce(checkpoint);
         store.deleteOld(policy.keep() + (replica.isSending() ? EXTRA_WHILE_SENDING : 0));
         SnapshotTaken taken = new SnapshotTaken(
                 checkpoint.term(),
@@ -262,13 +319,18 @@ public final class Snapshotter implements AutoCloseable {
             failure = Optional.empty();
             return saved;
         } catch (IOException e) {
-            String reason = StartChecks.reason(e);
-            if (failure.isEmpty()) { // logged once, because it is retried every few seconds
-                LOG.warn("The snapshot failed and will be retried: {}", reason);
-            }
-            failure = Optional.of(reason);
-            throw e;
+            // The first damage is no failure yet, because it is repaired at once.
+            throw e instanceof DamagedDataException && !isDamaged ? e : failed(e);
         }
+    }
+
+    private IOException failed(IOException e) {
+        String reason = StartChecks.reason(e);
+        if (failure.isEmpty()) { // logged once, because it is retried every few seconds
+            LOG.warn("The snapshot failed and will be retried: {}", reason);
+        }
+        failure = Optional.of(reason);
+        return e;
     }
 
     /** Starts no more snapshots. A snapshot in progress is completed. */
