@@ -200,7 +200,15 @@ public final class AccessAdmin {
      * @throws InterruptedException if the thread is interrupted; the change may be made nevertheless
      */
     public void bindIds(boolean areBound) throws InterruptedException {
-        change(ChangeAccessRequest.newBuilder().setAreIdsBound(areBound));
+        try {
+            change(ChangeAccessRequest.newBuilder().setAreIdsBound(areBound));
+        } catch (HoldfastException.InvalidArgument e) {
+            // An older node ignores the field, and refuses the request as empty.
+            throw e.field().equals("change")
+                    ? new HoldfastException.FeatureLevelTooLow("ids can be bound only from feature level 9 on, but a"
+                            + " node runs an older version; upgrade all nodes, then repeat this")
+                    : e;
+        }
     }
 
     /**

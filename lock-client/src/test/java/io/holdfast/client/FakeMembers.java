@@ -9,6 +9,7 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.AddMemberRequest;
 import io.holdfast.v1.AddMemberResponse;
 import io.holdfast.v1.AnswerHeader;
@@ -16,6 +17,8 @@ import io.holdfast.v1.BackupEnd;
 import io.holdfast.v1.BackupFacts;
 import io.holdfast.v1.BackupRequest;
 import io.holdfast.v1.BackupResponse;
+import io.holdfast.v1.ChangeAccessRequest;
+import io.holdfast.v1.ChangeAccessResponse;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
@@ -81,6 +84,7 @@ public final class FakeMembers implements Endpoints {
         try {
             servers.add(InProcessServerBuilder.forName(name)
                     .addService(new Service(id, appliedIndex))
+                    .addService(new Access())
                     .build()
                     .start());
         } catch (IOException e) {
@@ -125,6 +129,14 @@ public final class FakeMembers implements Endpoints {
         return BackupResponse.newBuilder()
                 .setData(ByteString.copyFromUtf8(text))
                 .build();
+    }
+
+    /** Fails each change with the next failure. */
+    private final class Access extends AccessServiceGrpc.AccessServiceImplBase {
+        @Override
+        public void changeAccess(ChangeAccessRequest request, StreamObserver<ChangeAccessResponse> out) {
+            out.onError(failures.remove());
+        }
     }
 
     private final class Service extends ClusterServiceGrpc.ClusterServiceImplBase {

@@ -1,6 +1,7 @@
 package io.holdfast.server.error;
 
 import io.holdfast.core.model.Bounds.Violation;
+import io.holdfast.core.model.Limit;
 import io.holdfast.v1.ErrorReason;
 import java.util.List;
 import java.util.Map;
@@ -34,9 +35,14 @@ public final class ApiException extends RuntimeException {
 
     /** Refuses a request because there are too many of something. */
     public static ApiException limit(String what, long limit) {
+        String reason = what.equals(Limit.STORE_PERCENT_PER_PRINCIPAL.words())
+                ? "the locks, sessions and data of this principal would need more than " + limit
+                        + " % of store-mib. Release locks or delete keys, or raise the limit"
+                        + " store-percent-per-principal or store-mib"
+                : "there can be at most " + limit + " " + what;
         return because(
                 ErrorReason.LIMIT_REACHED,
-                "limit reached: there can be at most " + limit + " " + what,
+                "limit reached: " + reason,
                 Map.of("limit", what, "value", Long.toString(limit)));
     }
 

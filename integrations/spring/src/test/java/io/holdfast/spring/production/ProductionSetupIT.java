@@ -264,13 +264,33 @@ class ProductionSetupIT {
                     "holdfast acquire orders/share",
                     "redis-cli -p " + setup.port(REDIS + 2) + " SET orders/share a",
                     "etcdctl --endpoints " + setup.address(ETCD + 3) + " put orders/share a")) {
-                assertThat(setup.attempt(SHOP, refused).output()).as(refused).contains("store-percent-per-principal");
+                assertThat(setup.attempt(SHOP, refused).output())
+                        .as(refused)
+                        .contains("raise", "store-percent-per-principal");
             }
             setup.run(SHOP, "holdfast release orders/before-share --token " + token);
         } finally {
             setup.run(ADMIN, limit + 50);
         }
         acquire("orders/share");
+    }
+
+    @Test
+    void doctor_recommends_to_bind_ids_until_they_are_bound() {
+        String recommendation = "holdfast auth bind";
+        setup.run(ADMIN, "holdfast auth unbind");
+        try {
+            await().atMost(TIMEOUT)
+                    .pollInSameThread()
+                    .untilAsserted(() -> assertThat(
+                                    setup.attempt(ADMIN, "holdfast doctor").output())
+                            .containsPattern("note +access +a principal that learns the id")
+                            .contains(recommendation));
+        } finally {
+            setup.run(ADMIN, recommendation);
+        }
+
+        assertThat(setup.attempt(ADMIN, "holdfast doctor").output()).doesNotContain(recommendation);
     }
 
     @Test
