@@ -290,8 +290,8 @@ final class EtcdAdapter implements PortAdapter {
             }
 
             @Override
-            public void closeElsewhere() throws ExecutionException, InterruptedException {
-                try (Client other = client(login)) {
+            public void closeElsewhere(Login tool) throws ExecutionException, InterruptedException {
+                try (Client other = client(tool)) {
                     other.getLeaseClient().revoke(lease.id).get();
                 }
             }

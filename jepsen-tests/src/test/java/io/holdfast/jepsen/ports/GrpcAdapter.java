@@ -152,8 +152,8 @@ final class GrpcAdapter implements PortAdapter {
             }
 
             @Override
-            public void closeElsewhere() throws InterruptedException {
-                try (HoldfastClient other = client(login)) {
+            public void closeElsewhere(Login tool) throws InterruptedException {
+                try (HoldfastClient other = client(tool)) {
                     other.sessions().close(renewals.id());
                 }
             }

@@ -170,12 +170,14 @@ final class HttpAdapter implements PortAdapter {
             @Override
             public void release() throws IOException, InterruptedException {
                 renewal.close();
-                closeElsewhere();
+                post("lock/release", Map.of("name", name, "owner", owner));
             }
 
             @Override
-            public void closeElsewhere() throws IOException, InterruptedException {
-                post("lock/release", Map.of("name", name, "owner", owner));
+            public void closeElsewhere(Login tool) throws IOException, InterruptedException {
+                try (Program other = new Program(tool)) {
+                    other.post("lock/release", Map.of("name", name, "owner", owner));
+                }
             }
         }
 

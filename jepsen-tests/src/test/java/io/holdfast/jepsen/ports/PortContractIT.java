@@ -2,11 +2,15 @@ package io.holdfast.jepsen.ports;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.Grant;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.LockRequest;
 import io.holdfast.client.Owner;
@@ -31,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -85,7 +90,7 @@ class PortContractIT {
     static void start(@TempDir Path folder) throws Exception {
         // On a busy machine, a node that starts needs more than the default to catch up.
         three = start(folder.resolve("three"), 3, "grpc:\n  leader-wait: 30s\n");
-        single = start(folder.resolve("single"), 1, "");
+        single = start(folder.resolve("single"), 1, "audit:\n  file: audit.log\n");
         rateLimited = start(
                 folder.resolve("limited"), 1, "clients:\n  max-requests-per-second: " + REQUESTS_PER_SECOND + "\n");
     }
@@ -193,12 +198,10 @@ class PortContractIT {
                     Login login = login(three, port, SHORT_TTL);
                     reachesTheProgram(three, connect(port, login), (name, held) -> removeToken(login.principal()));
                 }),
-                eachPort(
-                        PortRule.CLOSED_ELSEWHERE,
-                        port -> reachesTheProgram(
-                                three,
-                                connect(port, login(three, port, SHORT_TTL)),
-                                (name, held) -> held.closeElsewhere())),
+                eachPort(PortRule.CLOSED_ELSEWHERE, port -> {
+                    Login login = login(three, port, SHORT_TTL);
+                    reachesTheProgram(three, connect(port, login), (name, held) -> held.closeElsewhere(login));
+                }),
                 eachPort(
                         PortRule.REVOKE,
                         port -> reachesTheProgram(three, connect(port, login(three, port, SHORT_TTL)), (name, held) -> {
@@ -387,8 +390,32 @@ class PortContractIT {
     }
 
     @TestFactory
+    List<DynamicTest> a_leaked_id_gives_no_power() {
+        return eachPort(PortRule.BOUND_IDS, port -> {
+            Login owner = login(single, port, LONG_TTL);
+            String name = freshName();
+            Holding held = connect(port, owner).tryLock(name).orElseThrow();
+
+            // The ZooKeeper client reports no refusal when it closes a session.
+            Throwable refusal = catchThrowable(() -> held.closeElsewhere(login(single, port, LONG_TTL)));
+
+            assertThat(isCurrent(single, name, held.token()))
+                    .as("the hold exists after %s", refusal)
+                    .isTrue();
+            await("the same request of the owner ends the hold")
+                    .ignoreExceptions()
+                    .until(() -> {
+                        if (isCurrent(single, name, held.token())) {
+                            held.closeElsewhere(owner);
+                        }
+                        return !isCurrent(single, name, held.token());
+                    });
+        });
+    }
+
+    @TestFactory
     List<DynamicTest> ids_stay_secret() throws Exception {
-        record Spy(PortProgram program, Relay network, List<Grant> planted, List<String> secrets) {}
+        record Spy(Login login, PortProgram program, Relay network, List<Grant> planted, List<String> secrets) {}
         single.access().require(false);
         Map<PortAdapter, Spy> spies;
         try {
@@ -410,6 +437,7 @@ class PortContractIT {
                 }
                 byte[] raw = HexFormat.of().parseHex(session);
                 return new Spy(
+                        login,
                         program,
                         network,
                         planted,
@@ -428,6 +456,11 @@ class PortContractIT {
             for (Grant planted : spy.planted()) {
                 assertThat(spy.program().tryLock(planted.name())).isEmpty();
                 spy.program().probe(planted.name());
+                // The audit log records this refusal.
+                try (HoldfastClient thief = single.client(spy.login().token())) {
+                    assertThatThrownBy(() -> thief.release(planted.name(), planted.owner(), OptionalLong.empty()))
+                            .isInstanceOf(HoldfastException.Denied.class);
+                }
                 int before = spy.program().events();
                 var unused = single.operator().release(planted);
                 spy.program().signal(planted.name());
@@ -441,6 +474,17 @@ class PortContractIT {
             assertThat(received.contains("hidden-"))
                     .as("the program has received a pseudonym")
                     .isTrue();
+
+            NodeProcess node = single.nodes().leader();
+            String audit = await("the refusal in the audit log")
+                    .until(
+                            () -> Files.readString(node.config().resolveSibling("audit.log.0"), ISO_8859_1),
+                            it -> it.contains(spy.planted().getLast().name()));
+            assertThat(audit).doesNotContain(spy.secrets());
+            assertThat(Files.readString(node.log(), ISO_8859_1))
+                    .contains("is the leader now")
+                    .doesNotContain(spy.secrets());
+            assertThat(single.metrics(node)).contains("holdfast_grants_total").doesNotContain(spy.secrets());
         });
     }
 

@@ -21,7 +21,7 @@ interface PortProgram extends AutoCloseable {
         void release() throws Exception;
 
         /** Ends the session or the hold through another connection, as a tool does that knows its secret. */
-        void closeElsewhere() throws Exception;
+        void closeElsewhere(PortAdapter.Login tool) throws Exception;
     }
 
     /** The tokens that the holders before and after a takeover have seen. */

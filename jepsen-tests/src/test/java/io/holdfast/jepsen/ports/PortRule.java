@@ -17,7 +17,8 @@ enum PortRule {
     REFUSED_RENEWAL("A holder keeps its lock when it loses the permission for another lock"),
     REFUSED_SUBSCRIPTION("Events continue after other subscriptions of the client were refused"),
     RESTART("At a restarted node, holders and waiters continue, and a new client gets no error"),
-    SECRET_IDS("No reply or event shows a principal the id of another owner or session");
+    SECRET_IDS("No reply or event shows a principal the id of another owner or session"),
+    BOUND_IDS("A principal that knows the id of another one cannot end its session or hold");
 
     private final String text;
 

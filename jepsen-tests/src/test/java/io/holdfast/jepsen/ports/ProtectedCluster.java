@@ -1,5 +1,7 @@
 package io.holdfast.jepsen.ports;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.PermissionInfo;
@@ -10,6 +12,10 @@ import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.wire.HarnessToken;
 import io.holdfast.statemachine.port.Ports;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.URLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -31,9 +37,14 @@ public final class ProtectedCluster implements AutoCloseable {
     private ProtectedCluster(RealCluster nodes, Map<String, String> httpAddresses) {
         this.nodes = nodes;
         this.httpAddresses = httpAddresses;
-        this.operator = HoldfastClient.builder()
+        this.operator = client(HarnessToken.VALUE);
+    }
+
+    /** {@return a new client with an access token, which the caller must close} */
+    HoldfastClient client(String token) {
+        return HoldfastClient.builder()
                 .endpoints(List.of(nodes.endpoints().split(",", -1)))
-                .accessToken(HarnessToken.VALUE)
+                .accessToken(token)
                 .timeout(Duration.ofMinutes(1))
                 .build();
     }
@@ -104,6 +115,17 @@ public final class ProtectedCluster implements AutoCloseable {
             case "http" -> Objects.requireNonNull(httpAddresses.get(node.id()));
             default -> node.address().doorAddress(bindKey);
         };
+    }
+
+    /** {@return the metrics of a node, as an administrator reads them} */
+    String metrics(NodeProcess node) throws IOException {
+        URLConnection request = URI.create("http://" + address(node, "http") + "/metrics")
+                .toURL()
+                .openConnection(Proxy.NO_PROXY);
+        request.setRequestProperty("Authorization", "Bearer " + HarnessToken.VALUE);
+        try (InputStream page = request.getInputStream()) {
+            return new String(page.readAllBytes(), UTF_8);
+        }
     }
 
     /** Stops the nodes, and fails if one has crashed or logged an error. */

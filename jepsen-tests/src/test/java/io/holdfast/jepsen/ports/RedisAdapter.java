@@ -37,7 +37,9 @@ final class RedisAdapter implements PortAdapter {
                 PortRule.VALUE_PUBLISHED,
                 "The value of a key is the secret with which its owner releases it, so it is not published",
                 PortRule.VALUE_SEEN,
-                "A client holds a lock if the key has its value, so the key cannot show a value that others choose");
+                "A client holds a lock if the key has its value, so the key cannot show a value that others choose",
+                PortRule.BOUND_IDS,
+                "Redis commands name only the key, and libraries expect that each client with the permission can delete it");
     }
 
     @Override
@@ -155,11 +157,11 @@ final class RedisAdapter implements PortAdapter {
             @Override
             public void release() {
                 renewal.close();
-                closeElsewhere();
+                closeElsewhere(login);
             }
 
             @Override
-            public void closeElsewhere() {
+            public void closeElsewhere(Login tool) {
                 ifOwner(redis, "'del', KEYS[1]", name, secret);
             }
         }

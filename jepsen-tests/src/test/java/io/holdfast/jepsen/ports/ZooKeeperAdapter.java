@@ -147,7 +147,7 @@ final class ZooKeeperAdapter implements PortAdapter {
             }
 
             @Override
-            public void closeElsewhere() throws Exception {
+            public void closeElsewhere(Login tool) throws Exception {
                 ZooKeeper own = curator.getZookeeperClient().getZooKeeper();
                 CountDownLatch connected = new CountDownLatch(1);
                 Watcher states = event -> {
@@ -157,7 +157,7 @@ final class ZooKeeperAdapter implements PortAdapter {
                 };
                 try (ZooKeeper other = new ZooKeeper(
                         login.address(), own.getSessionTimeout(), states, own.getSessionId(), own.getSessionPasswd())) {
-                    other.addAuthInfo("digest", digest(login));
+                    other.addAuthInfo("digest", digest(tool));
                     connected.await();
                 }
             }
