@@ -73,6 +73,39 @@ class ForegroundNodeIT {
     }
 
     @Test
+    void the_process_of_a_node_forgets_an_address_after_2_seconds() throws Exception {
+        Path hosts = Files.writeString(root.resolve("hosts"), "127.0.0.1 peer\n");
+        Process java = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-Djdk.net.hosts.file=" + hosts,
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        MovingPeer.class.getName(),
+                        hosts.toString())
+                .redirectErrorStream(true)
+                .start();
+
+        assertThat(new String(java.getInputStream().readAllBytes(), UTF_8))
+                .contains("from 127.0.0.1 to 127.0.0.2; gRPC: 2 s");
+    }
+
+    /** Looks up a name before and after it gets another address. The JVM reads its settings only once. */
+    static final class MovingPeer {
+        public static void main(String[] arguments) throws Exception {
+            Path hosts = Path.of(arguments[0]);
+            var unused = ForegroundNode.run(hosts.resolveSibling("missing.yaml"), false, System.err, handler -> {});
+            String before = InetAddress.getAllByName("peer")[0].getHostAddress();
+            Files.writeString(hosts, "127.0.0.2 peer\n");
+            Thread.sleep(2_100); // the scenario
+            System.out.println("from " + before + " to " + InetAddress.getAllByName("peer")[0].getHostAddress()
+                    + "; gRPC: " + System.getProperty("networkaddress.cache.ttl") + " s");
+        }
+
+        private MovingPeer() {}
+    }
+
+    @Test
     void a_second_signal_ends_the_process_at_once() throws Exception {
         CompletableFuture<Integer> exit = run(TestNode.file(root, "n1", root.resolve("data")), false);
         Consumer<String> signal = signals.get();

@@ -15,6 +15,7 @@ final class FakeOutput implements WatchOutput {
     final List<byte[]> messages = new ArrayList<>();
     Optional<WatchEnd> end = Optional.empty();
     int room = Integer.MAX_VALUE;
+    Runnable afterSend = () -> {};
 
     @Override
     public boolean showsIds() {
@@ -33,6 +34,7 @@ final class FakeOutput implements WatchOutput {
         }
         room--;
         messages.add(message);
+        afterSend.run();
     }
 
     @Override

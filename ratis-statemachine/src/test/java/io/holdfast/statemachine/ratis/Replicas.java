@@ -32,6 +32,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionTimeoutException;
 
@@ -45,6 +46,7 @@ public final class Replicas implements AutoCloseable {
     private final AtomicLong proposals = new AtomicLong();
     private final Set<String> withLongTimeout = new TreeSet<>();
     private SnapshotPolicy snapshots = SnapshotPolicy.DEFAULT;
+    private Function<String, PeerTls> tls = id -> PeerTls.none();
     private long leaseTime;
 
     /** A running node and a record of all calls of its listeners. */
@@ -86,6 +88,12 @@ public final class Replicas implements AutoCloseable {
         return this;
     }
 
+    /** Sets the TLS of nodes that are started later, by their id. */
+    public Replicas withTls(Function<String, PeerTls> ofNode) {
+        tls = ofNode;
+        return this;
+    }
+
     /** These nodes become candidates only after about an hour without a leader. */
     Replicas withLongElectionTimeout(String... ids) {
         withLongTimeout.addAll(List.of(ids));
@@ -118,15 +126,25 @@ public final class Replicas implements AutoCloseable {
     }
 
     public Replica start(String id, Recorder recorder) throws IOException {
+        return start(config(id), recorder);
+    }
+
+    public Replica start(RaftNodeConfig config, Recorder recorder) throws IOException {
         LockStateMachine machine = new LockStateMachine(recorder, recorder);
-        Replica replica = new Replica(id, RaftNode.start(config(id), machine), machine, recorder);
-        running.put(id, replica);
+        Replica replica = new Replica(config.nodeId(), RaftNode.start(config, machine), machine, recorder);
+        running.put(config.nodeId(), replica);
         return replica;
     }
 
     /** Starts another node, which waits to be added. */
     public RaftNodeConfig.Member startNew(String id) throws IOException {
-        RaftNodeConfig.Member member = named(id, members(1).get(0));
+        return startNew(id, "127.0.0.1");
+    }
+
+    /** Does the same with another name of this machine. */
+    public RaftNodeConfig.Member startNew(String id, String host) throws IOException {
+        RaftNodeConfig.Member member =
+                new RaftNodeConfig.Member(id, host + ":" + Ports.free(), "client-of-" + id + ":7400");
         members.add(member);
         start(id);
         awaitWaiting(id, "it waits to be added");
@@ -160,7 +178,7 @@ public final class Replicas implements AutoCloseable {
     }
 
     public RaftNodeConfig config(String id) {
-        RaftNodeConfig usual = config("test", id, members, folder.resolve(id), snapshots);
+        RaftNodeConfig usual = config("test", id, members, folder.resolve(id), snapshots, tls.apply(id));
         return withLongTimeout.contains(id) ? withLongElectionTimeout(usual) : usual;
     }
 
@@ -181,11 +199,16 @@ public final class Replicas implements AutoCloseable {
     }
 
     public static RaftNodeConfig config(String cluster, String id, List<RaftNodeConfig.Member> members, Path folder) {
-        return config(cluster, id, members, folder, SnapshotPolicy.DEFAULT);
+        return config(cluster, id, members, folder, SnapshotPolicy.DEFAULT, PeerTls.none());
     }
 
     private static RaftNodeConfig config(
-            String cluster, String id, List<RaftNodeConfig.Member> members, Path folder, SnapshotPolicy snapshots) {
+            String cluster,
+            String id,
+            List<RaftNodeConfig.Member> members,
+            Path folder,
+            SnapshotPolicy snapshots,
+            PeerTls tls) {
         return new RaftNodeConfig(
                 cluster,
                 id,
@@ -201,7 +224,7 @@ public final class Replicas implements AutoCloseable {
                 DiskState.DEFAULT_RESERVE_BYTES,
                 snapshots,
                 List.of(),
-                PeerTls.none());
+                tls);
     }
 
     public List<Replica> all() {

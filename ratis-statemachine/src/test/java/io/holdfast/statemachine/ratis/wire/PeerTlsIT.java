@@ -3,7 +3,12 @@ package io.holdfast.statemachine.ratis.wire;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.holdfast.statemachine.ratis.RaftNode;
+import io.holdfast.statemachine.ratis.Recorder;
+import io.holdfast.statemachine.ratis.Replicas;
+import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -52,7 +57,11 @@ class PeerTlsIT extends PeerConnectionsTest {
     @BeforeAll
     static void makeCertificates() throws Exception {
         ours = keys(
-                "ours.p12", "node=san=ip:127.0.0.1", "wildcard=san=dns:*.locks.example", "application=san=dns:shop");
+                "ours.p12",
+                "node=san=ip:127.0.0.1",
+                "wildcard=san=dns:*.locks.example",
+                "application=san=dns:shop",
+                "new=san=dns:localhost");
         foreign = keys("foreign.p12", "node=san=ip:127.0.0.1");
     }
 
@@ -138,6 +147,39 @@ class PeerTlsIT extends PeerConnectionsTest {
         assertThat(ask(node, node, VOTE).hasRequestVoteReply()).isTrue();
         assertThat(ask(tls(ours, "wildcard", true), node, VOTE).hasRequestVoteReply())
                 .isTrue();
+    }
+
+    @Test
+    void a_node_follows_a_leader_that_was_added_while_it_was_stopped(@TempDir Path data) throws Exception {
+        try (Replicas replicas =
+                Replicas.of(data, 3).withTls(id -> tls(ours, id.equals("n4") ? "new" : "node", true))) {
+            replicas.startAll();
+            replicas.commit(Replicas.acquire("before", "owner"));
+            replicas.agreement();
+            RaftNodeConfig withoutN4 = replicas.config("n3");
+            replicas.stop(replicas.get("n3"));
+            RaftNodeConfig.Member n4 = replicas.startNew("n4", "localhost");
+            // On a busy machine, the leader can change during each step.
+            await().atMost(PATIENCE.multipliedBy(3))
+                    .pollInSameThread()
+                    .ignoreExceptions()
+                    .until(() -> {
+                        RaftNode leader = replicas.leader().node();
+                        if (!leader.members().contains(n4)) {
+                            var unused = leader.addMember(n4, PATIENCE);
+                        }
+                        var unusedResult = leader.transferLeadership("n4", PATIENCE);
+                        return replicas.leader().id().equals("n4");
+                    });
+            replicas.commit(Replicas.acquire("after", "owner"));
+
+            Replicas.Replica n3 = replicas.start(withoutN4, new Recorder());
+
+            await().atMost(PATIENCE.multipliedBy(2)).until(() -> {
+                n3.node().poll();
+                return n3.tokenOf("after").isPresent();
+            });
+        }
     }
 
     @Test
