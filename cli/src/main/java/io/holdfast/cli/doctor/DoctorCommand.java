@@ -55,6 +55,7 @@ public final class DoctorCommand extends ClientCommand {
                         cluster().isLocal(),
                         cluster().certificateExpires())
                 .check(status));
+        cluster().authorityFile().flatMap(AuthorityCheck::check).ifPresent(findings::add);
         UpgradeCheck.check(client, status).ifPresent(findings::add);
         print(
                 json(findings, status.cluster(), status.leader().orElse("")),

@@ -69,6 +69,7 @@ final class MachineDoctor {
                 config.get(ConfigKeys.TLS_CERTIFICATE).isEmpty()
                         ? "none in use: connections are not encrypted"
                         : "valid for this node"));
+        config.get(ConfigKeys.TLS_CA).flatMap(AuthorityCheck::check).ifPresent(findings::add);
         boolean isRunning = false;
         boolean isUsable = true;
         try {

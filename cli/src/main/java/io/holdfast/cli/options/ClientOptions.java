@@ -133,6 +133,13 @@ public final class ClientOptions {
         return endpoints == null && (variable == null || variable.isBlank());
     }
 
+    /** {@return the file with the authorities that this client trusts, if it has one} */
+    public Optional<Path> authorityFile() {
+        return tlsCa == null || tlsCa.isBlank() || tlsCa.equals("system")
+                ? Optional.empty()
+                : Optional.of(Path.of(tlsCa));
+    }
+
     /** {@return when the certificate that this client shows expires, if it has one} */
     public Optional<Instant> certificateExpires() {
         Optional<Path> file = named(tlsCertificate);
@@ -160,8 +167,7 @@ public final class ClientOptions {
         Optional<Path> certificate = named(tlsCertificate);
         Optional<Path> key = named(tlsKey);
         if (tlsCa != null && !tlsCa.isBlank()) {
-            Optional<Path> ca = tlsCa.equals("system") ? Optional.empty() : Optional.of(Path.of(tlsCa));
-            return Optional.of(new ClientTls(ca, certificate, key));
+            return Optional.of(new ClientTls(authorityFile(), certificate, key));
         }
         if (certificate.isPresent() || key.isPresent()) {
             throw CommandFailure.usage(
