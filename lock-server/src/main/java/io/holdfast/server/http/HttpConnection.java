@@ -477,12 +477,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         return encryption == null ? null : encryption.engine().getSession();
     }
 
-    /** {@return the only header that gRPC calls of HTTP clients have} */
+    /** {@return the only headers that gRPC calls of HTTP clients have} */
     private static Metadata headers(HttpHeaders from) {
         Metadata headers = new Metadata();
-        String authorization = from.get(HttpHeaderNames.AUTHORIZATION);
-        if (authorization != null) {
-            headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), authorization);
+        for (String name : List.of("authorization", "holdfast-cluster-id")) {
+            String value = from.get(name);
+            if (value != null) {
+                headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
+            }
         }
         return headers;
     }
