@@ -31,6 +31,24 @@ export class Denied extends HoldfastError {}
 /** A value or a setting is not allowed. Nothing was changed. */
 export class InvalidArgument extends HoldfastError {}
 
+/** The program uses a lock in a way that would not protect its work. The message shows the right form. */
+export class UsageError extends HoldfastError {}
+
+/** A guard has refused a write, because the resource has seen a newer token. Stop the work. */
+export class StaleToken extends HoldfastError {}
+
+/** No row matches the condition of a fenced update. */
+export class RowMissing extends HoldfastError {}
+
+/** @internal */
+export function checkKeys(what: string, given: unknown, known: string[]): void {
+  if (typeof given !== "object" || given === null) {
+    throw new InvalidArgument(`the ${what}s are ${inspect(given)}; they must be an object, as in { ${known[0]}: … }`);
+  }
+  const unknown = Object.keys(given).find((key) => !known.includes(key));
+  if (unknown) throw new InvalidArgument(`unknown ${what} ${unknown}; the ${what}s are ${known.join(", ")}`);
+}
+
 /** @internal */
 export function millis(field: string, value: unknown, least: number, most: number): number {
   if (typeof value === "number" && value >= least && value <= most) return value;

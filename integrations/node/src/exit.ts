@@ -1,29 +1,61 @@
 // Ends the holds and waits of a process that exits or gets a signal.
-import { spawnSync } from "node:child_process";
 import { constants } from "node:os";
-import { fileURLToPath } from "node:url";
+import { Worker } from "node:worker_threads";
 import type { Nodes } from "./nodes.js";
-import type { Request } from "./request.js";
+import { warn, type Request } from "./request.js";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+const MAX_EXIT_MS = 15_000;
 const open = new Map<Request, { nodes: Nodes; end?: () => void }>();
 
-/** A child process sends the requests. This one is blocked meanwhile, so no work continues without its lock. */
+/** The program of the thread. It is a text, because a bundler would leave out a file and rewrite a function. */
+const ABANDON = `
+const { clients, done } = require("node:worker_threads").workerData;
+const post = (client, url, body) => new Promise((resolve, reject) => {
+  const options = { ...client.tls, method: "POST", headers: client.headers, signal: AbortSignal.timeout(3000) };
+  require(url.split(":")[0]).request(url, options, (answer) => {
+    if (answer.statusCode === 200) resolve(require("node:stream/consumers").json(answer));
+    else reject(answer.resume());
+  }).on("error", reject).end(JSON.stringify(body));
+});
+async function call(client, path, body) {
+  for (const api of client.apis) {
+    const answer = await post(client, api + path, body).catch(() => {});
+    if (answer) return answer;
+    client.apis = [...client.apis.filter((it) => it !== api), api];
+  }
+}
+async function abandonAll(client) {
+  for (let it; (it = client.requests.pop()); ) {
+    const answer = await call(client, it.path + "/give-up", { ...it.subject, tag: it.tag });
+    if (!answer) return;
+    if (answer.granted) await call(client, it.path + "/release", { ...it.subject, token: answer.granted.token });
+  }
+}
+Promise.allSettled(clients.flatMap((it) => Array.from({ length: 8 }, () => abandonAll(it)))).then(() => {
+  Atomics.store(done, 0, 1);
+  Atomics.notify(done, 0);
+});`;
+
+/** Another thread sends the requests. This one is blocked meanwhile, so no work continues without its lock. */
 function abandonNow(): void {
   const all = [...open];
   // Later listeners of the exit must not see a released lock as held.
   all.forEach(([, it]) => it.end?.());
-  const clients = [...new Set(all.map(([, it]) => it.nodes))].map((nodes) => ({
-    urls: nodes.urls.map((_, i) => nodes.urls[(nodes.current + i) % nodes.urls.length]),
-    settings: nodes.settings,
-    requests: all.filter((it) => it[1].nodes === nodes).map((it) => it[0]),
-  }));
   open.clear();
-  spawnSync(process.execPath, [fileURLToPath(new URL("abandon.js", import.meta.url))], {
-    input: JSON.stringify(clients),
-    env: { ...process.env, NODE_OPTIONS: "" },
-    timeout: 15_000,
-  });
+  try {
+    const clients = [...new Set(all.map(([, it]) => it.nodes))].map((nodes) => ({
+      apis: nodes.urls.map((_, i) => nodes.apiOf(nodes.route.node + i)),
+      headers: nodes.headers(),
+      tls: nodes.tls,
+      requests: all.filter(([request, it]) => it.nodes === nodes && request.tag).map(([request]) => request),
+    }));
+    const done = new Int32Array(new SharedArrayBuffer(4));
+    new Worker(ABANDON, { eval: true, execArgv: [], env: {}, workerData: { clients, done } }).unref();
+    Atomics.wait(done, 0, 0, MAX_EXIT_MS);
+  } catch (error) {
+    warn(`The locks stay taken until their leases expire: ${String(error)}`);
+  }
 }
 
 /** A program that handles the signal itself keeps running, and so keeps its locks. */

@@ -2,10 +2,11 @@
 import { readFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
+import { uptime } from "node:os";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createSecureContext } from "node:tls";
-import { Denied, HoldfastError, InvalidArgument, Unavailable, millis } from "./errors.js";
+import { createSecureContext, type SecureContext } from "node:tls";
+import { Denied, HoldfastError, InvalidArgument, Unavailable, checkKeys, millis } from "./errors.js";
 
 /** A setting that is not given comes from its variable, such as `HOLDFAST_ACCESS_TOKEN` or `HOLDFAST_TLS_CA`. */
 export interface Settings {
@@ -24,39 +25,59 @@ export interface Hold {
   token: string;
   ownerLabel?: string;
   terms?: { value?: string };
-  notice?: Notice;
+  remainingMs?: string;
+  notice?: WireNotice;
 }
 
-export interface Notice {
+export interface WireNotice {
   remainingMs?: string;
+  reason?: string;
+  by?: string;
 }
 
 /** The fields of all answers that this client reads. */
 export interface Body {
-  header?: { leaseTime?: string; clusterId?: string };
+  header?: { leaseTime?: string; clusterId?: string; appliedIndex?: string };
   nodeId?: string;
   leaseTime?: string;
   clusterId?: string;
-  granted?: Hold;
-  waiting?: object;
-  notGranted?: { reason: string; holder?: Hold; capacity?: number };
+  serving?: boolean;
+  term?: string;
+  granted?: Hold & { holds?: Hold[] };
+  waiting?: { holder?: Hold };
+  notGranted?: { reason: string; holder?: Hold; name?: string; capacity?: number };
   ended?: { how: string };
   notHeld?: object;
   goneHolds?: number[];
-  revoking?: { hold?: number; notice?: Notice }[];
+  revoking?: { hold?: number; notice?: WireNotice }[];
   current?: Hold;
-  lock?: { holders?: Hold[] };
+  lock?: { holders?: Hold[]; waiterCount?: number };
   reason?: string;
   detail?: string;
   mayHaveHappened?: boolean;
+  metadata?: Record<string, string>;
 }
 
 export interface Answer {
   body: Body;
-  /** The clocks just before the request was sent. Only the wall clock runs while the machine is suspended. */
-  sent: { monotonic: number; wall: number };
+  /** The clocks just before the request was sent. The monotonic one stands still while the machine is suspended. */
+  sent: { monotonic: number; wall: number; uptime: number };
+  clusterId: string;
 }
 
+interface Limits {
+  /** How long the call looks for a working node. */
+  timeoutMs?: number;
+  /** How long it waits for one node. */
+  attemptMs?: number;
+  signal?: AbortSignal;
+}
+
+export const MAX_ATTEMPT_MS = 3000; // for one node, so that a frozen one leaves time for the others
+const LAST_OPINION_MS = 500; // for the id of a node, after most addresses have agreed
+const LEASE_TIME_MAX_AGE_MS = 10_000;
+const MAX_EVENT_WAIT_MS = 5000;
+const TICKS_PER_TIMEOUT = 8;
 const HTTP_PORT_OFFSET = 30;
 const TEMPORARY = ["", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW"]; // an error of a proxy has no reason
 const NOT_SENT = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
@@ -91,12 +112,44 @@ function parseEndpoints(given: readonly string[], hasTls: boolean): URL[] {
   });
 }
 
+/** One node has failed, and another one can succeed. */
+class Retry extends Error {
+  constructor(
+    problem: string,
+    readonly mayHaveHappened: boolean,
+  ) {
+    super(problem);
+  }
+}
+
+/** The preferred node and the open connections for one kind of requests. */
+export class Route {
+  readonly agents: Record<string, http.Agent>;
+
+  constructor(
+    secureContext: SecureContext,
+    public node: number,
+  ) {
+    const pool = { keepAlive: true, maxFreeSockets: 8 };
+    this.agents = { "http:": new http.Agent(pool), "https:": new https.Agent({ ...pool, secureContext }) };
+  }
+
+  close(): void {
+    Object.values(this.agents).forEach((agent) => agent.destroy());
+  }
+}
+
 export class Nodes {
   readonly urls: URL[];
   readonly settings: Required<Settings>;
+  readonly tls: { ca?: string; cert?: string; key?: string };
+  /** For all requests but renewals. */
+  readonly route: Route;
   clusterId = "";
-  current = 0;
-  readonly #agents: Record<string, http.Agent>;
+  readonly #secureContext: SecureContext;
+  readonly #clusterOf = new Map<number, string>();
+  #comparison?: Promise<void>;
+  #leaseTime?: { value: string; seenAt: number };
 
   constructor(endpoints: readonly string[], given: Settings) {
     this.settings = {
@@ -107,117 +160,182 @@ export class Nodes {
       tlsCertificate: given.tlsCertificate ?? variable("TLS_CERTIFICATE"),
       tlsKey: given.tlsKey ?? variable("TLS_KEY"),
     };
-    const known = Object.keys(this.settings);
-    const unknown = Object.keys(given).find((key) => !known.includes(key));
-    if (unknown) throw new InvalidArgument(`unknown setting ${unknown}; the settings are ${known.join(", ")}`);
+    checkKeys("setting", given, Object.keys(this.settings));
     const files = [this.settings.tlsCa, this.settings.tlsCertificate, this.settings.tlsKey];
     const [ca, cert, key] = files.map((file) => (file && file !== "system" ? read(file) : undefined));
     this.urls = parseEndpoints(endpoints, files.some(Boolean));
-    const pool = { keepAlive: true, maxFreeSockets: 8 };
+    this.tls = { ca, cert, key: key ?? cert };
     try {
-      const secureContext = createSecureContext({ ca, cert, key: key ?? cert });
-      this.#agents = { "http:": new http.Agent(pool), "https:": new https.Agent({ ...pool, secureContext }) };
+      this.#secureContext = createSecureContext(this.tls);
     } catch (error) {
       throw new InvalidArgument(`cannot use the TLS files ${files.filter(Boolean)}: ${(error as Error).message}`);
     }
-    this.#headers();
+    this.route = new Route(this.#secureContext, 0);
+    this.headers();
   }
 
-  /** Repeats a request for `timeoutMs`, and waits up to `eachMs` for one node. */
-  async call(
-    path: string,
-    body: object | null,
-    timeoutMs: number,
-    eachMs: number,
-    signal?: AbortSignal,
-  ): Promise<Answer> {
+  newRoute(): Route {
+    return new Route(this.#secureContext, this.route.node);
+  }
+
+  /** Repeats a request at one node after the other, until one answers. */
+  async call(path: string, body: object | null, limits: Limits = {}, route = this.route): Promise<Answer> {
+    const { timeoutMs = this.settings.timeoutMs, attemptMs = Math.min(timeoutMs / 3, MAX_ATTEMPT_MS), signal } = limits;
     const end = performance.now() + timeoutMs;
-    const data = body && JSON.stringify(body);
     const problems = new Map<string, string>();
-    const clusters = new Map<number, string>();
     let mayHaveHappened = false;
     for (let pauseMs = 10; ; pauseMs = Math.min(2 * pauseMs, 200)) {
       signal?.throwIfAborted();
-      const [node, headers] = [this.current, this.#headers()];
-      const url = this.urls[node]!;
-      const sent = { monotonic: performance.now(), wall: Date.now() };
-      const result = await this.#exchange(url, path, data, headers, eachMs, signal).catch((error: Error) => error);
-      signal?.throwIfAborted();
-      if (result instanceof Error) {
-        const code = (result as NodeJS.ErrnoException).code;
-        mayHaveHappened ||= !NOT_SENT.includes(code ?? "");
-        problems.set(url.origin, result.message || String(code));
-      } else if (result.status === 200 && !result.body.header && !result.body.nodeId) {
-        // The success of another service must not count as a renewal.
-        mayHaveHappened = true;
-        problems.set(url.origin, "the answer is not from Holdfast");
-      } else if (result.status === 200) {
-        const cluster = (result.body.header ?? result.body).clusterId || this.clusterId;
-        clusters.set(node, cluster);
-        // If all addresses lead to another cluster, the own one was restored from a backup or replaced.
-        if (!this.clusterId || this.clusterId === cluster || this.urls.every((_, i) => clusters.get(i) === cluster)) {
-          this.clusterId = cluster;
-          return { body: result.body, sent };
-        }
-        problems.set(url.origin, `it belongs to the cluster ${cluster}, not to ${this.clusterId}`);
-      } else {
-        const { reason = "", detail = `HTTP status ${result.status}` } = result.body;
-        mayHaveHappened ||= result.body.mayHaveHappened ?? !reason;
-        problems.set(url.origin, detail);
-        if (result.status < 500 && !TEMPORARY.includes(reason)) {
-          // The fault can be that of this address alone.
-          if ([401, 403, 404].includes(result.status)) this.current = (node + 1) % this.urls.length;
-          throw new (ERRORS[result.status] ?? HoldfastError)(detail, reason, mayHaveHappened && body !== null);
-        }
+      const node = route.node;
+      try {
+        return await this.#attempt(route, node, path, body, attemptMs, signal);
+      } catch (error) {
+        signal?.throwIfAborted();
+        if (!(error instanceof Retry || error instanceof HoldfastError)) throw error;
+        mayHaveHappened ||= body !== null && error.mayHaveHappened;
+        if (error instanceof HoldfastError) throw Object.assign(error, { mayHaveHappened });
+        problems.set(this.urls[node]!.origin, error.message);
       }
-      this.current = (node + 1) % this.urls.length;
+      route.node = (node + 1) % this.urls.length;
       if (performance.now() + pauseMs >= end) {
         const details = [...problems].map((it) => it.join(": ")).join("; ");
-        throw new Unavailable(`no node answers (${details})`, "UNAVAILABLE", mayHaveHappened && body !== null);
+        throw new Unavailable(`no node answers (${details})`, "UNAVAILABLE", mayHaveHappened);
       }
       await sleep(pauseMs);
     }
   }
 
-  #headers(): http.OutgoingHttpHeaders {
+  async #attempt(route: Route, node: number, path: string, data: object | null, ms: number, signal?: AbortSignal) {
+    const sent = { monotonic: performance.now(), wall: Date.now(), uptime: uptime() * 1000 };
+    const { status, body } = await this.#exchange(route, node, path, data, ms, signal);
+    if (status !== 200) throw this.#failure(route, node, status, body);
+    // The success of another service must not count as a renewal.
+    if (!body.header && !body.nodeId && !body.term) throw new Retry("the answer is not from Holdfast", true);
+    const clusterId = (body.header ?? body).clusterId || this.clusterId;
+    if (clusterId && !this.clusterId) {
+      await (this.#comparison ??= this.#compareClusters(node, clusterId).finally(() => (this.#comparison = undefined)));
+    }
+    if (!this.#acceptsCluster(node, clusterId)) {
+      throw new Retry(`it belongs to the cluster ${clusterId}, not to ${this.clusterId}`, false);
+    }
+    if (body.header) this.#leaseTime = { value: body.header.leaseTime ?? "0", seenAt: sent.monotonic };
+    return { body, sent, clusterId };
+  }
+
+  #failure(route: Route, node: number, status: number, problem: Body): Error {
+    const { reason = "", detail = `HTTP status ${status}`, mayHaveHappened = !reason } = problem;
+    if (reason === "OTHER_CLUSTER") this.#acceptsCluster(node, problem.metadata!.cluster_id!);
+    if (status >= 500 || reason === "OTHER_CLUSTER" || TEMPORARY.includes(reason)) {
+      return new Retry(detail, mayHaveHappened);
+    }
+    // The fault can be that of this address alone.
+    if ([401, 403, 404].includes(status)) route.node = (node + 1) % this.urls.length;
+    if (reason === "TOO_LATE") this.#leaseTime = undefined;
+    return new (ERRORS[status] ?? HoldfastError)(detail, reason, mayHaveHappened);
+  }
+
+  /** Adopts the cluster of the first answer, unless another address leads to another one. */
+  async #compareClusters(first: number, cluster: string): Promise<void> {
+    let agreeing = 1;
+    for (const [node, url] of this.urls.entries()) {
+      if (node === first) continue;
+      const ms = 2 * agreeing > this.urls.length ? LAST_OPINION_MS : MAX_ATTEMPT_MS;
+      const other = (await this.#exchange(this.route, node, "node", null, ms).catch(() => {}))?.body.clusterId;
+      if (other && other !== cluster) {
+        const both = `${this.urls[first]!.origin} belongs to the cluster ${cluster}, and ${url.origin} to ${other}`;
+        throw new InvalidArgument(`${both}: name the nodes of one cluster only`, "OTHER_CLUSTER");
+      }
+      if (other) agreeing++;
+    }
+    this.clusterId = cluster;
+  }
+
+  #acceptsCluster(node: number, cluster: string): boolean {
+    this.#clusterOf.set(node, cluster);
+    // If all addresses lead to another cluster, the own one was restored from a backup or replaced.
+    if (cluster !== this.clusterId && this.urls.every((_, i) => this.#clusterOf.get(i) === cluster)) {
+      [this.clusterId, this.#leaseTime] = [cluster, undefined];
+    }
+    return cluster === this.clusterId;
+  }
+
+  recentLeaseTime(): string | undefined {
+    const known = this.#leaseTime;
+    return known && performance.now() - known.seenAt <= LEASE_TIME_MAX_AGE_MS ? known.value : undefined;
+  }
+
+  async askLeaseTime(signal: AbortSignal): Promise<string> {
+    const status = (await this.call("node", null, { signal })).body;
+    // With the time of a node that has not caught up, the leader would refuse the request as too old.
+    const ofLeader = status.serving === false ? (await this.call("members", null, { signal })).body.header : undefined;
+    return (ofLeader ?? status).leaseTime ?? "0";
+  }
+
+  /** Returns when a lock has changed, and otherwise after a few seconds. */
+  async awaitEvent(name: string, afterIndex: string, signal: AbortSignal): Promise<void> {
+    const query = new URLSearchParams({ name, fromIndex: String(BigInt(afterIndex) + 1n) });
+    const request = this.#request(this.route, this.route.node, "GET", `events?${query}`, signal);
+    const timer = setTimeout(() => request.destroy(), MAX_EVENT_WAIT_MS);
+    const hasChanged = await new Promise<boolean>((resolve) => {
+      request.on("response", (events) => events.on("data", (text) => text.includes('"kind"') && resolve(true)));
+      request.on("error", () => resolve(false)).on("close", () => resolve(false));
+      request.end();
+    });
+    clearTimeout(timer);
+    request.destroy();
+    if (!hasChanged && !signal.aborted) await sleep(500); // without a stream, the caller polls
+  }
+
+  headers(): http.OutgoingHttpHeaders {
     const file = this.settings.accessTokenFile;
     const token = (file ? read(file) : this.settings.accessToken).trim();
     if (!(file ? /^[!-~]+$/ : /^[!-~]*$/).test(token)) {
       throw new InvalidArgument(`the access token ${file && `in ${file} `}must be one word of printable ASCII`);
     }
-    return { "Content-Type": "application/json", ...(token && { Authorization: `Bearer ${token}` }) };
+    return {
+      "Content-Type": "application/json",
+      ...(token && { Authorization: `Bearer ${token}` }),
+      ...(this.clusterId && { "Holdfast-Cluster-Id": this.clusterId }),
+    };
   }
 
-  #exchange(
-    url: URL,
-    path: string,
-    data: string | null,
-    headers: http.OutgoingHttpHeaders,
-    timeoutMs: number,
-    signal?: AbortSignal,
-  ): Promise<{ status: number; body: Body }> {
-    return new Promise((resolve, reject) => {
-      const request = (url.protocol === "https:" ? https : http).request(url, {
-        method: data === null ? "GET" : "POST",
-        path: `${url.pathname.replace(/\/+$/, "")}/v1/${path}`,
-        agent: this.#agents[url.protocol],
-        headers,
-        signal,
-      });
-      const timer = setTimeout(() => request.destroy(new Error("timed out")), timeoutMs);
-      request.on("close", () => clearTimeout(timer)).on("error", reject);
+  apiOf(node: number): string {
+    const url = this.urls[node % this.urls.length]!;
+    return `${url.origin}${url.pathname.replace(/\/+$/, "")}/v1/`;
+  }
+
+  #request(route: Route, node: number, method: string, path: string, signal?: AbortSignal): http.ClientRequest {
+    const { protocol } = this.urls[node]!;
+    const options = { method, agent: route.agents[protocol], headers: this.headers(), signal };
+    return (protocol === "https:" ? https : http).request(this.apiOf(node) + path, options);
+  }
+
+  #exchange(route: Route, node: number, path: string, data: object | null, ms: number, signal?: AbortSignal) {
+    return new Promise<{ status: number; body: Body }>((resolve, reject) => {
+      const text = data ? JSON.stringify(data) : undefined;
+      const request = this.#request(route, node, data ? "POST" : "GET", path, signal);
+      // A blocked event loop counts as one tick however long it lasts, so the timeout measures the node.
+      let ticks = TICKS_PER_TIMEOUT;
+      const timer = setInterval(() => --ticks || request.destroy(new Error("timed out")), ms / TICKS_PER_TIMEOUT);
+      request.on("close", () => clearInterval(timer)).on("error", (error) => reject(explain(error)));
       request.on("response", (response) => {
         const status = response.statusCode ?? 0;
         json(response).then(
           (body) => resolve({ status, body: (body ?? {}) as Body }),
-          () => reject(new Error(`the answer with HTTP status ${status} is incomplete or not from Holdfast`)),
+          () => reject(new Retry(`the answer with HTTP status ${status} is incomplete or not from Holdfast`, true)),
         );
       });
-      request.end(data ?? undefined);
+      request.end(text);
     });
   }
+}
 
-  close(): void {
-    Object.values(this.#agents).forEach((agent) => agent.destroy());
+function explain({ code = "", message }: NodeJS.ErrnoException): Retry {
+  if (code === "HPE_INVALID_CONSTANT") {
+    return new Retry("this port does not speak HTTP/1; use the HTTP port of the node, such as 7431", true);
   }
+  if (/^(?!ERR_SSL).*CERT|^UNABLE_TO_VERIFY/.test(code)) {
+    return new Retry(`its certificate is not trusted: ${message}; check tlsCa and the host name`, false);
+  }
+  return new Retry(message || code, !NOT_SENT.includes(code));
 }

@@ -1,13 +1,15 @@
 // Runs one command from each line of its input, and prints one line for each. ClientScenariosIT lists the commands.
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, HoldfastError, type Held, type LockOptions } from "holdfast";
+import { connect, fencedUpdate, HoldfastError, type Held, type LockOptions } from "holdfast";
 import pg from "pg";
 
 const locks = connect([], { timeoutMs: Number(process.env.TIMEOUT ?? 60) * 1000 });
 const held = new Map<string, Held>();
 const waits = new Map<string, [AbortController, Promise<Held>]>();
+const blocks = new Map<string, () => Promise<unknown>>();
 
 function options(words: string[]): LockOptions {
   const entries = words.map((word) => word.split("=") as [string, string]);
@@ -76,9 +78,31 @@ async function run(verb: string, name: string, words: string[]): Promise<unknown
     case "write": {
       const database = new pg.Client({ connectionString: first });
       await database.connect();
-      const sql = "UPDATE orders SET last_fencing_token = $1 WHERE id = $2 AND last_fencing_token <= $1";
-      return database.query(sql, [lock.token, second]).then((it) => database.end().then(() => it.rowCount));
+      const update = { set: { state: "node" }, where: { id: second } };
+      return fencedUpdate(database, lock, "orders", update).finally(() => database.end());
     }
+    case "lock-all":
+      return keep(await locks.lockAll([name, first], options(words.slice(1))));
+    case "await-notice":
+      if (!lock.revoked.aborted) await once(lock.revoked, "abort");
+      return lock.notice?.reason;
+    case "remaining":
+      return lock.remainingMs;
+    case "crowd":
+      for (let i = 0; i < Number(first); i++) void locks.lock(`${name}/${i}`, { ttlMs: 60_000 });
+      return;
+    case "begin":
+      return new Promise<void>((begun) => {
+        const block = locks.withLock(name, { ttlMs: 600_000 }, (own) => {
+          keep(own);
+          begun();
+          return new Promise<void>((end) => blocks.set(name, () => (end(), block)));
+        });
+      });
+    case "end":
+      return blocks.get(name)!();
+    case "close":
+      return locks.close();
     case "many":
       for (let i = 0; i < Number(first); i++) keep(await locks.lock(`${name}/${i}`, options(words.slice(1))));
       return;

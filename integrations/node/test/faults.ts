@@ -2,16 +2,21 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { connect, Denied, type Settings } from "holdfast";
+import { connect, Denied, type LockOptions, type Settings } from "holdfast";
 
 const GRANT = { header: {}, granted: { token: "7" }, current: {} };
 
-async function node(status: number, body: object): Promise<string> {
-  const server = createServer((_, response) => {
+function node(status: number, body: object): Promise<string> {
+  return scripted(() => [status, body]);
+}
+
+async function scripted(answer: (request: IncomingMessage, body: string) => [number, object]): Promise<string> {
+  const server = createServer(async (request, response) => {
+    const [status, body] = answer(request, await text(request));
     response.writeHead(status, { Connection: "close" }).end(JSON.stringify(body));
   });
   await once(server.listen(0, "127.0.0.1").unref(), "listening");
@@ -55,4 +60,42 @@ test("the request after a denial goes to the next node", async () => {
 test("invalid settings are reported without credentials", () => {
   assert.throws(() => connect("http://me:secret@a:1"), /endpoint is "http:\/\/\.\.\.@a:1"/);
   assert.throws(() => connect("a:1", { tlsCA: "ca.pem" } as Settings), /unknown setting tlsCA/);
+});
+
+test("options in the form of other libraries are refused", async () => {
+  await assert.rejects(connect("a:1").lock("a", 60_000 as LockOptions), /must be an object, as in \{ ttlMs/);
+  await assert.rejects(connect("a:1").tryLock("a", 60_000 as LockOptions), /must be an object/);
+});
+
+test("the lease time does not come from a node that is catching up", async () => {
+  let acquire = "";
+  const address = await scripted(({ url }, body) => {
+    if (url === "/v1/node") return [200, { nodeId: "n1", serving: false, leaseTime: "1" }];
+    acquire = body;
+    return [200, url === "/v1/members" ? { header: { leaseTime: "90" } } : GRANT];
+  });
+  await connect(address, { timeoutMs: 60_000 }).lease("a", { ttlMs: 600_000 });
+  assert.equal(JSON.parse(acquire).tag.issuedAt, "90");
+});
+
+test("a client loses its locks and continues when all addresses lead to a restored cluster", async () => {
+  let [clusterId, refusals] = ["old", 0];
+  const address = await scripted(({ headers }) =>
+    (headers["holdfast-cluster-id"] ?? clusterId) === clusterId
+      ? [200, { ...GRANT, header: { clusterId } }]
+      : (refusals++, [409, { reason: "OTHER_CLUSTER", metadata: { cluster_id: clusterId } }]),
+  );
+  await using locks = connect(address, { timeoutMs: 60_000 });
+  const before = await locks.lock("a", { ttlMs: 600_000 });
+  clusterId = "new";
+  assert.ok((await locks.lock("b", { ttlMs: 600_000 })).isHeld);
+  assert.throws(() => before.check(), /cluster was replaced/);
+  assert.equal(refusals, 1);
+});
+
+test("a step of the wall clock ends no lock", async (context) => {
+  await using locks = connect(await node(200, GRANT), { timeoutMs: 60_000 });
+  const [held, later] = [await locks.lock("a", { ttlMs: 600_000 }), Date.now() + 3_600_000];
+  context.mock.method(Date, "now", () => later);
+  assert.ok(held.isHeld);
 });

@@ -9,12 +9,14 @@ import json
 import os
 import signal
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import holdfast
 import holdfast.aio
+from holdfast.guard import fenced_update
 
 TIMEOUT = float(os.environ.get("TIMEOUT", "60"))
 held, waits = {}, {}
@@ -100,10 +102,31 @@ class Threads:
     def write(self, name, url, row):
         import psycopg2
 
-        with psycopg2.connect(url) as database, database.cursor() as sql:
-            update = "UPDATE orders SET last_fencing_token = %s WHERE id = %s AND last_fencing_token <= %s"
-            sql.execute(update, (held[name].token, row, held[name].token))
-            return sql.rowcount
+        with psycopg2.connect(url) as database:
+            fenced_update(database, held[name], "orders", {"state": "python"}, where={"id": row})
+
+    def lock_all(self, name, other, *words):
+        return keep(self.locks.lock_all([name, other], **options(words)))
+
+    def await_notice(self, name):
+        held[name].revoked.wait()
+        return held[name].notice.reason
+
+    def remaining(self, name):
+        return int(held[name].remaining * 1000)
+
+    def crowd(self, prefix, count):
+        for i in range(int(count)):
+            threading.Thread(target=self.locks.lock, args=(f"{prefix}/{i}",), kwargs={"ttl": 60}, daemon=True).start()
+
+    def begin(self, name):
+        keep(self.locks.lock(name, ttl=600).__enter__())
+
+    def end(self, name):
+        held[name].__exit__(None)
+
+    def close(self):
+        self.locks.close()
 
     def many(self, name, count, *words):
         for i in range(int(count)):
@@ -115,8 +138,8 @@ class Threads:
     def fork(self, name):
         """The child leaves the block of its parent's lock, takes a lock of its own, and ends in the usual way."""
         if os.fork() == 0:
-            with held[name]:
-                assert held[name].lost.wait() and not held[name].is_held
+            assert held[name].lost.wait() and not held[name].is_held
+            held[name].__exit__(None)
             self.locks.lock(name + "/child", ttl=600)
             sys.exit(7)
         return os.waitstatus_to_exitcode(os.wait()[1])
@@ -127,9 +150,10 @@ class Tasks(Threads):
         self.locks, self.blocks = holdfast.aio.connect(timeout=TIMEOUT), {}
         self.run = asyncio.new_event_loop().run_until_complete
 
-    async def enter(self, name, block):
-        stack = self.blocks[name] = contextlib.AsyncExitStack()
-        return keep(await stack.enter_async_context(block))
+    async def enter(self, name, call):
+        stack, lock = contextlib.AsyncExitStack(), await call
+        self.blocks[name] = stack
+        return keep(lock and await stack.enter_async_context(lock))
 
     def lock(self, name, *words):
         return self.run(self.enter(name, self.locks.lock(name, **options(words))))
@@ -166,6 +190,29 @@ class Tasks(Threads):
         waits[name].cancel()
         with contextlib.suppress(asyncio.CancelledError):
             return self.granted(name)
+
+    def lock_all(self, name, other, *words):
+        return self.run(self.enter(name, self.locks.lock_all([name, other], **options(words))))
+
+    def await_notice(self, name):
+        self.run(held[name].revoked.wait())
+        return held[name].notice.reason
+
+    def crowd(self, prefix, count):
+        async def start():
+            waits.update({i: asyncio.create_task(self.locks.lock(f"{prefix}/{i}", ttl=60)) for i in range(int(count))})
+            while not (await self.locks.get(f"{prefix}/{int(count) - 1}")).waiters:
+                await asyncio.sleep(0.1)
+
+        self.run(start())
+
+    def begin(self, name):
+        self.lock(name, "ttl=600")
+
+    end = release
+
+    def close(self):
+        self.run(self.locks.close())
 
     async def inside(self, name, work):
         async with self.locks.lock(name, ttl=600):

@@ -3,21 +3,24 @@
 import json
 import os
 import threading
+import time
 import unittest
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest.mock import patch
 
 import holdfast
-from holdfast._client import Acquire
+from holdfast._acquire import Acquire
 
 GRANT = 200, {"header": {}, "granted": {"token": "7"}}
 
 
 class Faults(unittest.TestCase):
     def node(self, answer):
+        requests = self.requests = []
+
         class Handler(BaseHTTPRequestHandler):
             def do_POST(self):
-                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                requests.append((self.path, self.headers, self.rfile.read(int(self.headers.get("Content-Length", 0)))))
                 status, body = answer(self.path)
                 self.send_response(status)
                 self.send_header("Content-Type", "application/json")
@@ -38,8 +41,8 @@ class Faults(unittest.TestCase):
     def test_a_cancellation_after_the_grant_ends_the_renewals_although_its_request_fails(self):
         node = self.node(lambda path: (403, {"reason": "ACCESS_DENIED"}) if "give-up" in path else GRANT)
         with holdfast.connect(node, timeout=60) as locks:
-            acquire = Acquire(locks, "a", ttl=600)
-            held = acquire.run()
+            acquire = Acquire(locks._process(), threading.current_thread(), ["a"], ttl=600)
+            held = holdfast.Held(acquire.run())
             with self.assertLogs("holdfast"):
                 acquire.cancel()
             self.assertFalse(held.is_held)
@@ -53,6 +56,35 @@ class Faults(unittest.TestCase):
         locks = holdfast.connect(wrong, self.node(lambda _: GRANT), timeout=60)
         self.assertRaises(holdfast.Denied, locks.leader, "a")
         self.assertIsNone(locks.leader("a"))
+
+    def test_the_lease_time_does_not_come_from_a_node_that_is_catching_up(self):
+        answers = {
+            "/v1/node": (200, {"nodeId": "n1", "serving": False, "leaseTime": "1"}),
+            "/v1/members": (200, {"header": {"leaseTime": "90"}}),
+        }
+        holdfast.connect(self.node(lambda path: answers.get(path, GRANT)), timeout=60).lease("a", ttl=600)
+        self.assertEqual(json.loads(self.requests[-1][2])["tag"]["issuedAt"], "90")
+
+    def test_a_client_loses_its_locks_and_continues_when_all_addresses_lead_to_a_restored_cluster(self):
+        cluster = ["old"]
+
+        def answer(_):
+            if self.requests[-1][1].get("Holdfast-Cluster-Id", cluster[0]) != cluster[0]:
+                return 409, {"reason": "OTHER_CLUSTER", "metadata": {"cluster_id": cluster[0]}}
+            return 200, {**GRANT[1], "header": {"clusterId": cluster[0]}}
+
+        with holdfast.connect(self.node(answer), timeout=60) as locks:
+            before = locks.lock("a", ttl=600)
+            self.assertEqual(self.requests[-1][1]["Holdfast-Cluster-Id"], "old")
+            cluster[0] = "new"
+            self.assertTrue(locks.lock("b", ttl=600).is_held)
+            self.assertRaisesRegex(holdfast.LockLost, "cluster was replaced", before.check)
+
+    def test_a_step_of_the_wall_clock_ends_no_lock(self):
+        with holdfast.connect(self.node(lambda _: GRANT), timeout=60) as locks:
+            held = locks.lock("a", ttl=600)
+            with patch("time.time", return_value=time.time() + 3600):
+                self.assertTrue(held.is_held)
 
     def test_an_invalid_endpoint_is_reported_without_its_credentials(self):
         for endpoint in ("http://me:secret@a:1", "http://:secret@a:1", "a:1?token=secret", ["a:1"]):

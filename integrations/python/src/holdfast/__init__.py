@@ -1,18 +1,38 @@
-"""Locks with leases and fencing tokens from a Holdfast cluster. For asyncio, see `holdfast.aio`."""
+"""Locks with leases and fencing tokens from a Holdfast cluster. See also `holdfast.aio` and `holdfast.guard`."""
 
-from ._client import Client, Leader, connect
-from ._errors import Denied, HoldfastError, InvalidArgument, LockLost, NotAcquired, Unavailable
-from ._held import Held
+from ._client import Client, Holder, Leader, LockInfo, connect
+from ._errors import (
+    Denied,
+    HoldfastError,
+    InvalidArgument,
+    LockLost,
+    NotAcquired,
+    RowMissing,
+    StaleToken,
+    Unavailable,
+    UsageError,
+)
+from ._held import Held, Mutex
+from ._leases import Notice
+
+__version__ = "0.1.0.dev0"
 
 __all__ = [
     "Client",
     "Denied",
     "Held",
+    "Holder",
     "HoldfastError",
     "InvalidArgument",
     "Leader",
+    "LockInfo",
     "LockLost",
+    "Mutex",
     "NotAcquired",
+    "Notice",
+    "RowMissing",
+    "StaleToken",
     "Unavailable",
+    "UsageError",
     "connect",
 ]

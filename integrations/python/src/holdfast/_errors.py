@@ -28,3 +28,15 @@ class Denied(HoldfastError):
 
 class InvalidArgument(HoldfastError, ValueError):
     """A value or a setting is not allowed. Nothing was changed."""
+
+
+class UsageError(HoldfastError, RuntimeError):
+    """The program uses a lock in a way that would not protect its work. The message shows the right form."""
+
+
+class StaleToken(HoldfastError):
+    """A guard has refused a write, because the resource has seen a newer token. Stop the work."""
+
+
+class RowMissing(HoldfastError):
+    """No row matches the condition of a fenced update."""

@@ -1,111 +1,119 @@
-"""A held lock with its deadline, and the threads that renew all locks of a client."""
+"""What a program sees of its locks."""
 
 from __future__ import annotations
 
-import base64
-import logging
-import math
+import functools
+import inspect
 import os
 import threading
-import time
-from typing import Callable
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from ._errors import HoldfastError, LockLost
-from ._nodes import Answer, Json, Nodes, Sent
+from ._acquire import Options, Seconds
+from ._errors import LockLost, NotAcquired, UsageError
+from ._leases import Lease, Notice
+from ._nodes import now
 
-log = logging.getLogger("holdfast")
+if TYPE_CHECKING:
+    from ._client import Client
 
-_MAX_RENEWALS = 500  # in one request, so that long names fit
-
-
-def _usable(seconds: float) -> float:
-    """The part of a lease on which a holder can rely: without 1 % for clock drift, and a margin for the signal."""
-    return seconds * 0.99 - min(0.1, seconds / 20)
+F = TypeVar("F", bound=Callable[..., Any])
 
 
-class Lost(threading.Event):
-    """Is set when a lock is lost or released. It reads the clock itself, so it is also right just after a freeze."""
+class HeldState:
+    """What `holdfast.Held` and `holdfast.aio.Held` have in common."""
 
-    def __init__(self, is_over: Callable[[], bool]) -> None:
-        super().__init__()
-        self._is_over = is_over
-
-    def is_set(self) -> bool:
-        return self._is_over()
-
-    def wait(self, timeout: float | None = None) -> bool:
-        return self._is_over() or super().wait(timeout) or self._is_over()
-
-
-class Held:
-    """A lock that is renewed until it is released or lost. Any thread can use it."""
-
-    def __init__(self, leases: Leases, request: Json, granted: Answer, progress_within: float | None) -> None:
-        self.name: str = request["name"]
-        self.token = int(granted.body["granted"]["token"])
+    def __init__(self, lease: Lease) -> None:
+        self.name = lease.request.names[0]
+        self.names = tuple(lease.request.names)
+        self.token = lease.token
         """The fencing token. Pass it to everything that the lock protects."""
-        self.lost: threading.Event = Lost(lambda: not self.is_held)
-        """Is set before another client can get the lock."""
-        self._leases, self._request = leases, request
-        self._ttl: float = request["ttlMs"] / 1000
-        self._cluster = leases.nodes.cluster_id
-        self._progress_within = math.inf if progress_within is None else progress_within
-        self._progress = time.monotonic()
-        self._ended = ""
-        self._is_released = False
-        self._on_end: Callable[[], object] = lambda: None
-        self._extend(granted.sent, granted.body["granted"].get("notice"))
-
-    def _extend(self, sent: Sent, notice: Json | None) -> None:
-        self._is_revoked = notice is not None
-        seconds = self._ttl if notice is None else min(self._ttl, int(notice.get("remainingMs", 0)) / 1000)
-        self._renewed = sent.monotonic
-        self._deadline = sent.monotonic + _usable(seconds)
-        self._wall_deadline = sent.wall + _usable(seconds) + 1  # a second for corrections of the clock
+        self._lease = lease
 
     @property
     def is_held(self) -> bool:
         """Whether the lease is certainly still running. Needs no network. Once false, it stays false."""
-        if self._leases.pid != os.getpid():
-            return False
-        with self._leases.changed:
-            if time.monotonic() >= self._deadline or time.time() >= self._wall_deadline:
-                is_idle = time.monotonic() - self._progress > self._progress_within
-                cause = "its holder reported no progress" if is_idle else "its lease was not renewed in time"
-                self._end("it was revoked" if self._is_revoked else cause)
-            return not self._ended
+        return self._lease.is_held()
 
-    def _end(self, cause: str) -> None:
-        with self._leases.changed:
-            if not self._ended:
-                self._ended = cause
-                self._leases.held.discard(self)
-                self.lost.set()
-                self._on_end()
+    @property
+    def remaining(self) -> float:
+        """The seconds for which the lock is certainly held if no further renewal succeeds."""
+        return max(0, self._lease.deadline - now()) if self.is_held else 0
+
+    @property
+    def notice(self) -> Notice | None:
+        """Is set when an operator revokes the lock. Finish within `remaining` seconds, and release it."""
+        return self._lease.notice
 
     def check(self) -> None:
         """Raises `LockLost` unless the lock is held. Call it before a step that cannot be fenced."""
         if not self.is_held:
-            raise LockLost(
-                f"{self.name} is no longer held: {self._ended or 'it belongs to the parent process'}", "LOST"
-            )
+            raise self._lease.error()
 
     def progress(self) -> None:
         """Reports that the work continues. With `progress_within`, the lock is renewed only while this is called."""
-        self._progress = time.monotonic()
+        self._lease.progressed_at = now()
+        self._lease.is_held()
+
+    def _at_loss(self, report: Callable[[LockLost], object]) -> None:
+        once = threading.Lock()
+
+        def listener() -> None:
+            loss = self._lease.loss()
+            if loss and once.acquire(blocking=False):
+                report(loss)
+
+        self._lease.ended.listen(listener)
+
+    def __repr__(self) -> str:
+        return f"<Held {self._lease.request.title} token={self.token}>"
+
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name):
+            hint = "; `lock` has acquired it already. For a reusable lock, write `locks.mutex(name)`"
+            raise AttributeError(f"Held has no attribute {name!r}{hint if name in ('acquire', 'locked') else ''}")
+
+
+class _Lost(threading.Event):
+    """Reads the clock itself, so it is also right just after a freeze."""
+
+    def __init__(self, lease: Lease) -> None:
+        super().__init__()
+        self._lease = lease
+        lease.ended.listen(self.set)
+
+    def is_set(self) -> bool:
+        return not self._lease.is_held()
+
+    def wait(self, timeout: float | None = None) -> bool:
+        return self.is_set() or super().wait(timeout) or self.is_set()
+
+
+class Held(HeldState):
+    """One grant of a lock, which is renewed until it is released or lost. One `with` block can use it."""
+
+    def __init__(self, lease: Lease) -> None:
+        super().__init__(lease)
+        self.lost: threading.Event = _Lost(lease)
+        """Is set before another client can get the lock: at a loss, and at the release."""
+        self.revoked: threading.Event = lease.revoked
+        """Is set together with `notice`."""
+
+    def check(self) -> None:
+        self._lease.workers.add(threading.current_thread())
+        super().check()
+
+    def on_lost(self, callback: Callable[[LockLost], object]) -> None:
+        """Calls a function in a new thread when the lock is lost. A release does not call it."""
+        self._at_loss(lambda loss: threading.Thread(target=callback, args=(loss,), daemon=True).start())
 
     def release(self) -> None:
         """Releases the lock, and raises `LockLost` if it was lost before. If no node answers, the lease expires."""
-        if self._is_released or self._leases.pid != os.getpid():
-            return
-        self._is_released, was_held = True, self.is_held
-        self._end("it was released")
-        if not self._leases.release(self._request, self.token) and was_held:
-            self._ended, was_held = "another client has ended it", False
-        if not was_held:
-            self.check()
+        self._lease.begin_release()()
 
     def __enter__(self) -> Held:  # noqa: PYI034 (Self needs Python 3.11)
+        self._lease.enter(threading.current_thread(), "`with locks.lock(name):`")
         return self
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
@@ -116,92 +124,78 @@ class Held:
                 raise
 
 
-class Leases:
-    """The locks of one client in one process. One thread renews them, and another one reports their deadlines."""
+class Mutex:
+    """A reusable lock like `threading.Lock`, and a decorator. Each thread gets its own grant, and releases it."""
 
-    def __init__(self, client: object, nodes: Nodes, timeout: float) -> None:
-        self._client = client  # stays alive while it has locks, so that the end of the program releases them
-        self.nodes, self.timeout, self.pid = nodes, timeout, os.getpid()
-        self.changed = threading.Condition()
-        self.held: set[Held] = set()
-        self._threads: set[str] = set()
+    def __init__(self, client: Client, name: str, options: Options) -> None:
+        self.name = name
+        self._client, self._options = client, options
+        self._held: dict[tuple[int, threading.Thread], Held] = {}
 
-    def add(self, held: Held) -> None:
-        with self.changed:
-            self.held.add(held)
-            self.changed.notify_all()
-            for name, step in (("holdfast-renewals", self._renew), ("holdfast-deadlines", self._expire)):
-                if name not in self._threads:
-                    threading.Thread(target=self._run, args=(name, step), name=name, daemon=True).start()
-                    self._threads.add(name)
+    @staticmethod
+    def _caller() -> tuple[int, threading.Thread]:
+        return os.getpid(), threading.current_thread()
 
-    def _run(self, name: str, step: Callable[[], None]) -> None:
-        while True:
-            with self.changed:
-                if not self.held and not self.changed.wait(1) and not self.held:
-                    self._threads.remove(name)
-                    return
-            try:
-                step()
-            except Exception:
-                log.exception("%s failed", name)
-                time.sleep(0.1)
+    @property
+    def held(self) -> Held:
+        """The grant of the calling thread, with its token."""
+        if self._caller() not in self._held:
+            raise UsageError(f"this thread has not acquired {self.name}; write `with lock:`")
+        return self._held[self._caller()]
 
-    def _expire(self) -> None:
-        with self.changed:
-            deadlines = [it._deadline for it in list(self.held) if it.is_held]
-            self.changed.wait(min(1, min(deadlines, default=0) - time.monotonic()))
-
-    def _renew(self) -> None:
-        with self.changed:
-            now = time.monotonic()
-            active = [it for it in self.held if now - it._progress <= it._progress_within]
-            first = min((it._renewed + it._ttl / 3 for it in active), default=math.inf)
-            shortest = min((it._ttl for it in self.held), default=0)
-            if first > now:
-                self.changed.wait(min(first - now, shortest / 10))  # a holder can report progress again
-                return
-            # Locks that are nearly due share the request.
-            due = sorted((it for it in active if now - it._renewed >= it._ttl / 4), key=lambda it: it._deadline)
-        due = due[:_MAX_RENEWALS]
-        holds = [
-            {"ownerId": it._request["owner"], "name": it.name, "token": str(it.token), "ttlMs": it._request["ttlMs"]}
-            for it in due
-        ]
-        # Short enough that a frozen node leaves time for the others, also for the lock with the shortest TTL.
-        each = min(shortest / 5, 3)
+    def acquire(self, blocking: bool = True, timeout: Seconds | None = -1) -> bool:
+        """Returns false if the lock was not granted in time. Without a `timeout`, the option `wait` applies."""
+        wait = 0 if not blocking else self._options.get("wait") if timeout in (-1, None) else timeout
         try:
-            answer = self.nodes.call("leases/renew", {"holds": holds}, each, each)
-        except HoldfastError as e:
-            log.warning("Cannot renew %d locks, such as %s: %s", len(due), due[0].name, e)
-            time.sleep(min(each / 4, 0.2))
-            return
-        gone = set(answer.body.get("goneHolds", []))
-        notices = {it.get("hold", 0): it.get("notice", {}) for it in answer.body.get("revoking", [])}
-        with self.changed:
-            for i, held in enumerate(due):
-                if not held.is_held:
-                    continue
-                if i in gone or held._cluster not in ("", self.nodes.cluster_id):
-                    held._end("the cluster has ended it")
-                else:
-                    held._extend(answer.sent, notices.get(i))
-            self.changed.notify_all()
+            self._enter(wait)
+        except NotAcquired:
+            return False
+        return True
 
-    def release(self, request: Json, token: int) -> bool:
-        """Returns false if the cluster says that the lock was no longer held."""
-        body = {"name": request["name"], "owner": request["owner"], "token": str(token), "tag": {"id": new_id()}}
-        return "notHeld" not in self.try_call("lock/release", body, request)
+    def _enter(self, wait: Seconds | None) -> Held:
+        if self._caller() in self._held:
+            problem = f"this thread holds {self.name} already, and the lock is not reentrant"
+            raise NotAcquired(problem, "HELD") if wait == 0 else UsageError(problem + "; pass `lock.held` on instead")
+        options = self._options.copy()
+        options["wait"] = wait
+        held = self._held[self._caller()] = self._client.lock(self.name, **options).__enter__()
+        return held
 
-    def try_call(self, path: str, body: Json, request: Json) -> Json:
-        """Sends a request that ends a hold or a wait. If it fails, the lease ends it a little later."""
-        timeout = min(self.timeout, max(request["ttlMs"] / 1000, 1))
-        try:
-            return self.nodes.call(path, body, timeout, min(timeout / 3, 3)).body
-        except HoldfastError as e:
-            log.warning("%s can stay taken until its lease expires: %s", request["name"], e)
-            return {}
+    def release(self) -> None:
+        """Releases the grant of the calling thread, and raises `LockLost` if it was lost before."""
+        self.__exit__(None)
 
+    def locked(self) -> bool:
+        """Asks the cluster whether any client holds the lock."""
+        return self._client.leader(self.name) is not None
 
-def new_id() -> str:
-    return base64.b64encode(os.urandom(16)).decode()
+    def __enter__(self) -> Held:
+        return self._enter(self._options.get("wait"))
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        if self._caller() not in self._held and any(it is threading.current_thread() for _, it in list(self._held)):
+            return  # the child of a fork leaves the block of its parent
+        held = self.held
+        del self._held[self._caller()]
+        held.__exit__(kind)
+
+    def __call__(self, function: F) -> F:
+        """Runs each call of a function under the lock."""
+        too_late = UsageError(
+            f"the body of {getattr(function, '__name__', function)} would run after {self.name} was released; write"
+            " `with lock:` inside a generator, and use `holdfast.aio` for `async def`"
+        )
+        kinds = inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction
+        if any(is_kind(inspect.unwrap(function)) for is_kind in kinds):
+            raise too_late
+
+        @functools.wraps(function)
+        def locked(*arguments: Any, **keywords: Any) -> Any:
+            with self:
+                result = function(*arguments, **keywords)
+            if inspect.iscoroutine(result):
+                result.close()
+                raise too_late
+            return result
+
+        return cast(F, locked)

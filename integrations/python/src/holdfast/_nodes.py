@@ -4,37 +4,47 @@ from __future__ import annotations
 
 import http.client
 import json
+import math
 import os
 import re
 import socket
 import ssl
+import sys
 import time
-from contextlib import suppress
+from collections.abc import Callable
+from contextlib import closing, suppress
 from pathlib import Path
-from typing import Any, Callable, NamedTuple
-from urllib.parse import SplitResult, urlsplit
+from typing import Any, NamedTuple
+from urllib.parse import SplitResult, urlencode, urlsplit
 
 from ._errors import Denied, HoldfastError, InvalidArgument, Unavailable
 
 Json = dict[str, Any]
 
+MAX_ATTEMPT_SECONDS = 3  # for one node, so that a frozen one leaves time for the others
+_LAST_OPINION_SECONDS = 0.5  # for the id of a node, after most addresses have agreed
+_LEASE_TIME_MAX_AGE = 10
+_MAX_EVENT_WAIT = 5
 _HTTP_PORT_OFFSET = 30
 _MAX_IDLE_CONNECTIONS = 8
 _ERRORS = {400: InvalidArgument, 401: Denied, 403: Denied}
 _TEMPORARY = ("", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW")  # an error of a proxy has no reason
 _NOT_SENT = (ConnectionRefusedError, socket.gaierror, ssl.SSLCertVerificationError)
+_NO_ANSWER = (OSError, http.client.HTTPException, ValueError)
 
 
-class Sent(NamedTuple):
-    """The clocks just before a request was sent. Only the wall clock runs while the machine is suspended."""
-
-    monotonic: float
-    wall: float
+def now() -> float:
+    """Reads a monotonic clock that also runs while the machine is suspended."""
+    if sys.platform == "win32":
+        return time.monotonic()
+    return time.clock_gettime(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
 
 
 class Answer(NamedTuple):
     body: Json
-    sent: Sent
+    sent: float
+    """The time just before the request was sent."""
+    cluster_id: str
 
 
 def setting(given: object, variable: str) -> str:
@@ -75,58 +85,150 @@ def parse_endpoints(given: tuple[str, ...], has_tls: bool) -> list[SplitResult]:
     return urls
 
 
+class Route:
+    """The preferred node and the open connections for one kind of requests, in the process that has created it."""
+
+    def __init__(self, node: int = 0) -> None:
+        self.node = node
+        self.idle: dict[int, list[http.client.HTTPConnection]] = {}
+        self._pid = os.getpid()
+
+    @property
+    def is_inherited(self) -> bool:
+        # Fork hooks do not suffice: uWSGI forks without them, and the greenlets of gevent survive a fork.
+        return self._pid != os.getpid()
+
+    def check_process(self) -> None:
+        if self.is_inherited:
+            raise HoldfastError("the call belongs to the parent process", "CANCELLED")
+
+    def close(self) -> None:
+        for idle in list(self.idle.values()):
+            with suppress(IndexError):
+                while True:
+                    idle.pop().close()
+
+
+class _Retry(Exception):
+    """One node has failed, and another one can succeed."""
+
+    def __init__(self, problem: str, may_have_happened: bool) -> None:
+        super().__init__(problem)
+        self.may_have_happened = may_have_happened
+
+
 class Nodes:
     """The nodes of one cluster. Any thread can use it; it needs no lock, so a fork cannot leave one locked."""
 
     def __init__(self, urls: list[SplitResult], tls: ssl.SSLContext | None, token: str, token_file: str) -> None:
         self.cluster_id = ""
         self._urls, self._tls, self._token, self._token_file = urls, tls, token, token_file
-        self._current = 0
-        self._idle: dict[tuple[int, int], list[http.client.HTTPConnection]] = {}
+        self._cluster_of: dict[int, str] = {}
+        self._lease_time = "0", -math.inf
         self._headers()
 
     def call(
-        self, path: str, body: Json | None, timeout: float, each: float, is_over: Callable[[], bool] = lambda: False
+        self,
+        route: Route,
+        path: str,
+        body: Json | None,
+        timeout: float,
+        attempt_timeout: float | None = None,
+        is_over: Callable[[], bool] = lambda: False,
     ) -> Answer:
-        """Repeats a request for `timeout` seconds, and waits up to `each` seconds for one node."""
-        end = time.monotonic() + timeout
-        data = None if body is None else json.dumps(body).encode()
-        problems: dict[int, str] = {}
-        other_clusters: dict[int, str] = {}
+        """Repeats a request for `timeout` seconds, and waits up to `attempt_timeout` seconds for one node."""
+        end = now() + timeout
+        problems: dict[str, str] = {}
         may_have_happened = False
         pause = 0.01
         while True:
-            node, headers, sent = self._current, self._headers(), Sent(time.monotonic(), time.time())
+            node = route.node
             try:
-                status, answer = self._exchange(node, path, data, headers, each)
-            except (OSError, http.client.HTTPException, ValueError) as e:
-                may_have_happened |= not isinstance(e, _NOT_SENT)
-                problems[node] = str(e) or type(e).__name__
-            else:
-                if status == 200:
-                    cluster = answer.get("header", answer).get("clusterId") or self.cluster_id
-                    other_clusters[node] = cluster
-                    # If all addresses lead to another cluster, the own one was restored from a backup or replaced.
-                    is_everywhere = list(other_clusters.values()) == [cluster] * len(self._urls)
-                    if self.cluster_id in ("", cluster) or is_everywhere:
-                        self.cluster_id = cluster
-                        return Answer(answer, sent)
-                    problems[node] = f"it belongs to the cluster {cluster}, not to {self.cluster_id}"
-                else:
-                    reason = answer.get("reason", "")
-                    may_have_happened |= answer.get("mayHaveHappened", not reason)
-                    problems[node] = answer.get("detail", f"HTTP status {status}")
-                    if status < 500 and reason not in _TEMPORARY:
-                        if status in (401, 403, 404):  # the fault can be that of this address alone
-                            self._current = (node + 1) % len(self._urls)
-                        error = _ERRORS.get(status, HoldfastError) if reason != "TOO_LATE" else HoldfastError
-                        raise error(problems[node], reason, may_have_happened and body is not None)
-            self._current = (node + 1) % len(self._urls)
-            if time.monotonic() + pause >= end or is_over():
-                details = "; ".join(f"{self._urls[it].geturl()}: {problem}" for it, problem in problems.items())
-                raise Unavailable(f"no node answers ({details})", "UNAVAILABLE", may_have_happened and body is not None)
+                return self._attempt(route, node, path, body, attempt_timeout or min(timeout / 3, MAX_ATTEMPT_SECONDS))
+            except HoldfastError as e:
+                e.may_have_happened = body is not None and (may_have_happened or e.may_have_happened)
+                raise
+            except _Retry as e:
+                may_have_happened |= body is not None and e.may_have_happened
+                problems[self._urls[node].geturl()] = str(e)
+            route.node = (node + 1) % len(self._urls)
+            if now() + pause >= end or is_over():
+                details = "; ".join(f"{url}: {problem}" for url, problem in problems.items())
+                raise Unavailable(f"no node answers ({details})", "UNAVAILABLE", may_have_happened)
             time.sleep(pause)
             pause = min(2 * pause, 0.2)
+
+    def _attempt(self, route: Route, node: int, path: str, body: Json | None, timeout: float) -> Answer:
+        sent = now()
+        status, answer = self._exchange(route, node, path, body, timeout)
+        if status != 200:
+            raise self._failure(route, node, status, answer)
+        cluster = answer.get("header", answer).get("clusterId") or self.cluster_id
+        if cluster and not self.cluster_id:
+            self._compare_clusters(route, node, cluster)
+        if not self._accepts_cluster(node, cluster):
+            raise _Retry(f"it belongs to the cluster {cluster}, not to {self.cluster_id}", False)
+        if "header" in answer:
+            self._lease_time = answer["header"].get("leaseTime", "0"), sent
+        return Answer(answer, sent, cluster)
+
+    def _failure(self, route: Route, node: int, status: int, problem: Json) -> Exception:
+        reason, detail = problem.get("reason", ""), problem.get("detail", f"HTTP status {status}")
+        may_have_happened = problem.get("mayHaveHappened", not reason)
+        if reason == "OTHER_CLUSTER":
+            self._accepts_cluster(node, problem["metadata"]["cluster_id"])
+        if status >= 500 or reason in (*_TEMPORARY, "OTHER_CLUSTER"):
+            return _Retry(detail, may_have_happened)
+        if status in (401, 403, 404):  # the fault can be that of this address alone
+            route.node = (node + 1) % len(self._urls)
+        if reason == "TOO_LATE":
+            self._lease_time = "0", -math.inf
+            return HoldfastError(detail, reason, may_have_happened)
+        return _ERRORS.get(status, HoldfastError)(detail, reason, may_have_happened)
+
+    def _compare_clusters(self, route: Route, first: int, cluster: str) -> None:
+        """Adopts the cluster of the first answer, unless another address leads to another one."""
+        agreeing = 1
+        for node in (it for it in range(len(self._urls)) if it != first):
+            timeout = _LAST_OPINION_SECONDS if 2 * agreeing > len(self._urls) else MAX_ATTEMPT_SECONDS
+            with suppress(_Retry):
+                other = self._exchange(route, node, "node", None, timeout)[1].get("clusterId")
+                if other and other != cluster:
+                    raise InvalidArgument(
+                        f"{self._urls[first].geturl()} belongs to the cluster {cluster}, and"
+                        f" {self._urls[node].geturl()} to {other}: name the nodes of one cluster only",
+                        "OTHER_CLUSTER",
+                    )
+                agreeing += other == cluster
+        self.cluster_id = self.cluster_id or cluster
+
+    def _accepts_cluster(self, node: int, cluster: str) -> bool:
+        self._cluster_of[node] = cluster
+        # If all addresses lead to another cluster, the own one was restored from a backup or replaced.
+        if cluster != self.cluster_id and list(self._cluster_of.values()) == [cluster] * len(self._urls):
+            self.cluster_id, self._lease_time = cluster, ("0", -math.inf)
+        return cluster == self.cluster_id
+
+    def recent_lease_time(self) -> str | None:
+        lease_time, seen = self._lease_time
+        return lease_time if now() - seen <= _LEASE_TIME_MAX_AGE else None
+
+    def ask_lease_time(self, route: Route, timeout: float, is_over: Callable[[], bool]) -> str:
+        status = self.call(route, "node", None, timeout, None, is_over).body
+        if status.get("serving") is False:
+            # That node has not caught up. With its time, the leader would refuse the request as too old.
+            status = self.call(route, "members", None, timeout, None, is_over).body.get("header", status)
+        return str(status.get("leaseTime", "0"))
+
+    def await_event(self, route: Route, name: str, after_index: int) -> None:
+        """Returns when a lock has changed, and otherwise after a few seconds."""
+        end, query = now() + _MAX_EVENT_WAIT, urlencode({"name": name, "fromIndex": after_index + 1})
+        with suppress(*_NO_ANSWER), closing(self._connect(route.node, _MAX_EVENT_WAIT)) as connection:
+            connection.request("GET", f"{self._urls[route.node].path}/v1/events?{query}", None, self._headers())
+            with connection.getresponse() as lines:
+                if any(b'"kind"' in line or now() > end for line in lines):
+                    return
+        time.sleep(max(0, min(0.5, end - now())))  # without a stream, the caller polls
 
     def _headers(self) -> dict[str, str]:
         try:
@@ -136,46 +238,52 @@ class Nodes:
             raise InvalidArgument(f"cannot read the access token file {self._token_file}: {e}") from e
         if not re.fullmatch(r"[!-~]+" if self._token_file else r"[!-~]*", token):
             raise InvalidArgument(f"the access token {self._token_file} must be one word of printable ASCII")
-        return {"Content-Type": "application/json", **({"Authorization": "Bearer " + token} if token else {})}
+        headers = {"Content-Type": "application/json", "Authorization": token and "Bearer " + token}
+        return {name: value for name, value in {**headers, "Holdfast-Cluster-Id": self.cluster_id}.items() if value}
 
-    def _exchange(
-        self, node: int, path: str, data: bytes | None, headers: dict[str, str], timeout: float
-    ) -> tuple[int, Json]:
+    def _connect(self, node: int, timeout: float) -> http.client.HTTPConnection:
         url = self._urls[node]
-        # A child process must not use the connections of its parent.
-        idle = self._idle.setdefault((os.getpid(), node), [])
+        if url.scheme == "https":
+            return http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self._tls)
+        return http.client.HTTPConnection(url.netloc, timeout=timeout)
+
+    def _exchange(self, route: Route, node: int, path: str, body: Json | None, timeout: float) -> tuple[int, Json]:
+        route.check_process()
+        headers, data = self._headers(), None if body is None else json.dumps(body).encode()
+        idle = route.idle.setdefault(node, [])
         try:
             connection = idle.pop()
             connection.sock.settimeout(timeout)
         except IndexError:
-            if url.scheme == "https":
-                connection = http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self._tls)
-            else:
-                connection = http.client.HTTPConnection(url.netloc, timeout=timeout)
+            connection = self._connect(node, timeout)
         try:
-            connection.request("GET" if data is None else "POST", f"{url.path}/v1/{path}", data, headers)
+            connection.request("GET" if data is None else "POST", f"{self._urls[node].path}/v1/{path}", data, headers)
             response = connection.getresponse()
             text = response.read()
-        except BaseException:
+            answer = json.loads(text) if "json" in response.getheader("Content-Type", "") else None
+        except BaseException as e:
             connection.close()
-            self._close(idle)  # they are probably broken too
+            route.close()  # the other connections are probably broken too
+            if isinstance(e, _NO_ANSWER):
+                raise _Retry(_explain(e), not isinstance(e, _NOT_SENT)) from e
             raise
         if connection.sock and len(idle) < _MAX_IDLE_CONNECTIONS:
             idle.append(connection)
         else:
             connection.close()
-        answer = json.loads(text) if "json" in response.getheader("Content-Type", "") else None
+        route.check_process()
         # The success of another service must not count as a renewal.
-        if not isinstance(answer, dict) or (response.status == 200 and not answer.keys() & {"header", "nodeId"}):
-            raise http.client.HTTPException(f"the answer with HTTP status {response.status} is not from Holdfast")
+        is_known = isinstance(answer, dict) and (response.status != 200 or answer.keys() & {"header", "nodeId", "term"})
+        if answer is None or not is_known:
+            raise _Retry(f"the answer with HTTP status {response.status} is not from Holdfast", True)
         return response.status, answer
 
-    @staticmethod
-    def _close(idle: list[http.client.HTTPConnection]) -> None:
-        with suppress(IndexError):
-            while True:
-                idle.pop().close()
 
-    def close(self) -> None:
-        for idle in list(self._idle.values()):
-            self._close(idle)
+def _explain(error: BaseException) -> str:
+    if isinstance(error, ssl.SSLCertVerificationError):
+        is_old = "key usage" in str(error)
+        advice = "`holdfast doctor` shows how to repair the authority" if is_old else "check tls_ca and the host name"
+        return f"its certificate is not trusted: {error}; {advice}"
+    if type(error) is http.client.BadStatusLine:
+        return "this port does not speak HTTP/1; use the HTTP port of the node, such as 7431"
+    return str(error) or type(error).__name__

@@ -1,113 +1,378 @@
-"""The client for asyncio. Requests and renewals run in threads, so a busy event loop loses no lock."""
+"""The client for asyncio. Requests and renewals run in a few threads, so a busy event loop loses no lock."""
 
 from __future__ import annotations
 
 import asyncio
+import functools
+import inspect
+import os
+import sys
 import threading
-from collections.abc import AsyncIterator
+import warnings
+from collections import deque
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable, Mapping
 from concurrent.futures import Future
-from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, suppress
-from typing import Any, Callable, TypeVar
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from . import _client, _held
-from ._errors import NotAcquired
+from . import _client
+from ._acquire import MAX_OPEN_WAITS, Acquire, ElectOptions, Options, Seconds, TryOptions, name_list
+from ._bytecode import tests_result
+from ._client import Leader, LockInfo
+from ._errors import Denied, HoldfastError, InvalidArgument, LockLost, NotAcquired, Unavailable, UsageError
+from ._held import F, HeldState
+from ._leases import Lease, Signal, Worker
+from ._nodes import now
 
-__all__ = ["Client", "Held", "connect"]
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+__all__ = [
+    "Client",
+    "Denied",
+    "Held",
+    "HoldfastError",
+    "InvalidArgument",
+    "LockLost",
+    "Mutex",
+    "NotAcquired",
+    "Unavailable",
+    "UsageError",
+    "connect",
+]
 
 _T = TypeVar("_T")
 
 
-def _in_thread(call: Callable[[], _T]) -> asyncio.Future[_T]:
-    """Uses a thread of its own: waits would fill a pool, and then block the release for which they wait."""
-    result: Future[_T] = Future()
-    result.set_running_or_notify_cancel()
+class _Threads:
+    """A pool of daemon threads. The pool of the standard library would delay the end of the program."""
 
-    def run() -> None:
-        try:
-            result.set_result(call())
-        except BaseException as e:  # noqa: BLE001 (the caller gets it)
-            result.set_exception(e)
+    def __init__(self, limit: int) -> None:
+        self._free = threading.Semaphore(limit)
+        self._calls: deque[tuple[Callable[[], Any], Future[Any]]] = deque()
 
-    threading.Thread(target=run, name="holdfast-call", daemon=True).start()
-    return asyncio.wrap_future(result)
+    def run(self, call: Callable[[], _T]) -> asyncio.Future[_T]:
+        result: Future[_T] = Future()
+        result.set_running_or_notify_cancel()  # a cancelled task must not cancel its release
+        self._calls.append((call, result))
+        if self._free.acquire(blocking=False):
+            try:
+                threading.Thread(target=self._work, name="holdfast-call", daemon=True).start()
+            except RuntimeError:
+                self._free.release()
+                raise
+        return asyncio.wrap_future(result)
+
+    def _work(self) -> None:
+        while True:
+            try:
+                call, result = self._calls.popleft()
+            except IndexError:
+                self._free.release()
+                if self._calls and self._free.acquire(blocking=False):
+                    continue  # a call has come just before the release
+                return
+            try:
+                result.set_result(call())
+            except BaseException as e:  # noqa: BLE001 (the caller gets it)
+                result.set_exception(e)
+
+
+def _caller() -> Worker:
+    with suppress(RuntimeError):  # no event loop runs
+        return asyncio.current_task() or threading.current_thread()
+    return threading.current_thread()
+
+
+def _in_loop(callback: Callable[..., object]) -> Callable[..., None]:
+    """Returns a function for any thread, which runs the callback in the present event loop."""
+    loop = asyncio.get_running_loop()
+
+    def schedule(*arguments: object) -> None:
+        with suppress(RuntimeError):  # the loop is closed
+            loop.call_soon_threadsafe(callback, *arguments)
+
+    return schedule
+
+
+async def _wait(signal: Signal, seconds: float) -> None:
+    if seconds <= 0:
+        return
+    woken = asyncio.Event()
+    listener, timer = _in_loop(woken.set), asyncio.get_running_loop().call_later(seconds, woken.set)
+    signal.listen(listener)
+    try:
+        await woken.wait()
+    finally:
+        timer.cancel()
+        signal.listeners.remove(listener)
+
+
+class _Call(Coroutine[Any, Any, _T]):
+    """A coroutine that raises an error if the program tests it instead of its result."""
+
+    def __init__(self, text: str, start: Callable[[Worker], Coroutine[Any, Any, _T]]) -> None:
+        self._text, self._start, self._worker = text, start, _caller()
+        self._running: Coroutine[Any, Any, _T] | None = None
+        self._is_used = False
+
+    def _begin(self) -> Coroutine[Any, Any, _T]:
+        if self._running:
+            raise UsageError(
+                f"the result of {self._text} can be used once; call it again for each block, or keep the reusable lock"
+                " of `locks.mutex(name)`"
+            )
+        self._is_used, self._running = True, self._start(self._worker)
+        return self._running
+
+    def __await__(self) -> Generator[Any, None, _T]:
+        return self._begin().__await__()
+
+    def send(self, value: Any) -> Any:
+        return (self._running or self._begin()).send(value)
+
+    def throw(self, *error: Any) -> Any:
+        return (self._running or self._begin()).throw(*error)
+
+    def close(self) -> None:
+        (self._running or self._begin()).close()
+
+    def __bool__(self) -> bool:
+        # Tasks do not test their coroutine, except in their `repr`.
+        if self._running:
+            return True
+        self._is_used = True
+        raise UsageError(f"{self._text} has not asked for the lock yet; write `if await {self._text}:`")
+
+    def __del__(self) -> None:
+        if not self._is_used:
+            warnings.warn(f"{self._text} was never awaited, so it took no lock", RuntimeWarning, stacklevel=2)
+
+
+class _Locking(_Call[_T]):
+    """A call for `await`, for one `async with`, or for use as a decorator."""
+
+    def __aenter__(self) -> Coroutine[Any, Any, _T]:
+        return self._enter(self._begin(), sys._getframe(1))
+
+    async def _enter(self, acquire: Awaitable[_T], block: Any) -> _T:
+        self._held = held = await acquire
+        if isinstance(held, Held):
+            await held.__aenter__()
+        elif not tests_result(block):
+            raise NotAcquired(
+                "another client holds the lock, and this block would run without it; write"
+                f" `held = await {self._text}`, and then `if held: async with held:`",
+                "HELD",
+            )
+        return held
+
+    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        if isinstance(self._held, Held):
+            await self._held.__aexit__(kind)
+
+    def __call__(self, function: F) -> F:
+        self._is_used = True
+        return _decorate(function, lambda: _Locking(self._text, self._start))
+
+
+def _decorate(function: F, block: Callable[[], Any]) -> F:
+    if inspect.isasyncgenfunction(inspect.unwrap(function)):
+        raise UsageError("the body of a generator would run after the release; write `async with` inside it")
+
+    @functools.wraps(function)
+    async def locked(*arguments: Any, **keywords: Any) -> Any:
+        async with block():
+            return await function(*arguments, **keywords)
+
+    return cast(F, locked)
 
 
 class _Lost(asyncio.Event):
-    def __init__(self, held: _held.Held) -> None:
+    def __init__(self, lease: Lease) -> None:
         super().__init__()
-        self._held = held
+        self._lease = lease
+        lease.ended.listen(_in_loop(self.set))
 
     def is_set(self) -> bool:
-        return not self._held.is_held
+        return not self._lease.is_live()
 
 
-class Held:
-    """A held lock, like `holdfast.Held`. Its `lost` is an `asyncio.Event`."""
+class Held(HeldState):
+    """One grant of a lock, like `holdfast.Held`. Its `lost` and `revoked` are events of asyncio."""
 
-    def __init__(self, held: _held.Held) -> None:
-        self.name, self.token, self.check, self.progress = held.name, held.token, held.check, held.progress
-        self.lost: asyncio.Event = _Lost(held)
-        self._held = held
-        loop = asyncio.get_running_loop()
+    def __init__(self, lease: Lease, threads: _Threads) -> None:
+        super().__init__(lease)
+        self.lost: asyncio.Event = _Lost(lease)
+        self.revoked = asyncio.Event()
+        self._threads = threads
+        lease.revoked.listen(_in_loop(self.revoked.set))
 
-        def report() -> None:
-            with suppress(RuntimeError):  # the loop is closed
-                loop.call_soon_threadsafe(self.lost.set)
+    def on_lost(self, callback: Callable[[LockLost], object]) -> None:
+        """Calls a function in the event loop when the lock is lost. A release does not call it."""
+        self._at_loss(_in_loop(callback))
 
-        held._on_end = report
-        if not held.is_held:
-            self.lost.set()
+    def release(self) -> asyncio.Future[None]:
+        """Starts the release. Await the result, which raises `LockLost` if the lock was lost before."""
+        return self._threads.run(self._lease.begin_release())
+
+    async def __aenter__(self) -> Held:  # noqa: PYI034 (Self needs Python 3.11)
+        self._lease.enter(_caller(), "`async with locks.lock(name):`")
+        return self
+
+    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        with suppress(*([LockLost] if kind else [])):
+            await self.release()
+
+
+class Mutex:
+    """A reusable lock like `asyncio.Lock`, and a decorator. Each task gets its own grant, and releases it."""
+
+    def __init__(self, client: Client, name: str, options: Options) -> None:
+        self.name = name
+        self._client, self._options = client, options
+        self._held: dict[Worker, Held] = {}
 
     @property
-    def is_held(self) -> bool:
-        return self._held.is_held
+    def held(self) -> Held:
+        """The grant of the calling task, with its token."""
+        if _caller() not in self._held:
+            raise UsageError(f"this task has not acquired {self.name}; write `async with lock:`")
+        return self._held[_caller()]
+
+    def acquire(self, blocking: bool = True, timeout: Seconds | None = None) -> Coroutine[Any, Any, bool]:
+        """Returns false if the lock was not granted in time. Without a `timeout`, the option `wait` applies."""
+        wait = 0 if not blocking else self._options.get("wait") if timeout in (-1, None) else timeout
+
+        async def run(task: Worker) -> bool:
+            return await _or_none(self._enter(task, wait)) is not None
+
+        return _Call("lock.acquire()", run)
+
+    async def _enter(self, task: Worker, wait: Seconds | None) -> Held:
+        if task in self._held:
+            problem = f"this task holds {self.name} already, and the lock is not reentrant"
+            raise NotAcquired(problem, "HELD") if wait == 0 else UsageError(problem + "; pass `lock.held` on instead")
+        held = await self._client._hold([self.name], {**self._options, "wait": wait}, task)
+        self._held[task] = await held.__aenter__()
+        return held
+
+    def _leave(self) -> Held:
+        held = self.held
+        del self._held[_caller()]
+        return held
+
+    def release(self) -> asyncio.Future[None]:
+        """Releases the grant of the calling task, like `Held.release`."""
+        return self._leave().release()
+
+    def locked(self) -> Coroutine[Any, Any, bool]:
+        """Asks the cluster whether any client holds the lock."""
+
+        async def run(_: Worker) -> bool:
+            return await self._client.leader(self.name) is not None
+
+        return _Call("lock.locked()", run)
+
+    async def __aenter__(self) -> Held:
+        return await self._enter(_caller(), self._options.get("wait"))
+
+    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        await self._leave().__aexit__(kind)
+
+    def __call__(self, function: F) -> F:
+        """Runs each call of a coroutine function under the lock."""
+        return _decorate(function, lambda: self)
+
+
+async def _or_none(acquire: Awaitable[_T]) -> _T | None:
+    try:
+        return await acquire
+    except NotAcquired:
+        return None
 
 
 class Client:
-    """Has the methods and options of `holdfast.Client`. Use `lock`, `try_lock` and `elect` with `async with`."""
+    """Has the methods and options of `holdfast.Client`. Use a lock with `async with`, or `await` it."""
 
     def __init__(self, client: _client.Client) -> None:
         self._client = client
+        self._pools: dict[int, _Threads] = {}
 
-    def lock(self, name: str, **options: Any) -> AbstractAsyncContextManager[Held]:
-        return self._holding(name, options)
+    @property
+    def _threads(self) -> _Threads:
+        # Open waits cannot fill the pool, so they never block the release for which they wait.
+        return self._pools.get(os.getpid()) or self._pools.setdefault(os.getpid(), _Threads(MAX_OPEN_WAITS + 8))
 
-    @asynccontextmanager
-    async def _holding(self, name: str, options: dict[str, Any]) -> AsyncIterator[Held]:
-        acquire = _client.Acquire(self._client, name, **options)
+    async def _acquire(self, names: list[str], options: Mapping[str, Any], task: Worker, is_renewed: bool) -> Lease:
+        acquire = Acquire(self._client._process(), task, names, is_renewed, **options)
         try:
-            held = await _in_thread(acquire.run)
-        except asyncio.CancelledError:
-            await _in_thread(acquire.cancel)
+            with acquire.in_local_queue():
+                while not acquire.lease:
+                    await _wait(*acquire.next_pause())
+                    await self._threads.run(functools.partial(acquire.step, now()))
+                return acquire.lease
+        except (Exception, asyncio.CancelledError) as e:
+            if acquire.needs_cancel(e):
+                acquire.interrupt()
+                await self._threads.run(acquire.cancel)
             raise
-        try:
-            yield Held(held)
-        except BaseException:
-            await _in_thread(lambda: held.__exit__(BaseException))
-            raise
-        await _in_thread(held.release)
 
-    @asynccontextmanager
-    async def try_lock(self, name: str, *, wait: float = 0, **options: Any) -> AsyncIterator[Held | None]:
-        async with AsyncExitStack() as stack:
-            held = None
-            with suppress(NotAcquired):
-                held = await stack.enter_async_context(self.lock(name, wait=wait, **options))
-            yield held
+    async def _hold(self, names: list[str], options: Mapping[str, Any], task: Worker) -> Held:
+        return Held(await self._acquire(names, options, task, True), self._threads)
 
-    def elect(self, name: str, value: str, **options: Any) -> AbstractAsyncContextManager[Held]:
+    def lock(self, name: str, **options: Unpack[Options]) -> _Locking[Held]:
+        return _Locking("locks.lock(name)", lambda task: self._hold([name], options, task))
+
+    def try_lock(self, name: str, *, wait: Seconds = 0, **options: Unpack[TryOptions]) -> _Locking[Held | None]:
+        """Gives None if another client holds the lock. A block that does not test this gets `NotAcquired` instead."""
+        every = dict(options, wait=wait)
+        return _Locking("locks.try_lock(name)", lambda task: _or_none(self._hold([name], every, task)))
+
+    def lock_all(self, names: Iterable[str], **options: Unpack[Options]) -> _Locking[Held]:
+        return _Locking("locks.lock_all(names)", functools.partial(self._hold, name_list(names), options))
+
+    def mutex(self, name: str, **options: Unpack[Options]) -> Mutex:
+        return Mutex(self, name, options)
+
+    def lease(
+        self, name: str, *, ttl: Seconds, value: str = "", label: str | None = None
+    ) -> Coroutine[Any, Any, int | None]:
+        async def run(task: Worker) -> int | None:
+            options = {"ttl": ttl, "wait": 0, "value": value, "label": label}
+            lease = await _or_none(self._acquire([name], options, task, False))
+            return lease.token if lease else None
+
+        return _Call("locks.lease(name, ttl=...)", run)
+
+    def elect(self, name: str, value: str, **options: Unpack[ElectOptions]) -> _Locking[Held]:
         return self.lock(name, value=value, **options)
 
-    async def leader(self, name: str) -> _client.Leader | None:
-        return await _in_thread(lambda: self._client.leader(name))
+    async def leader(self, name: str) -> Leader | None:
+        return await self._threads.run(lambda: self._client.leader(name))
+
+    async def observe(self, name: str) -> AsyncIterator[Leader | None]:
+        observations, thread = self._client._observations(name), _Threads(1)
+        while (changes := await thread.run(lambda: next(observations, None))) is not None:
+            for leader in changes:
+                yield leader
+
+    async def get(self, name: str) -> LockInfo | None:
+        return await self._threads.run(lambda: self._client.get(name))
 
     async def check(self, name: str, token: int) -> bool:
-        return await _in_thread(lambda: self._client.check(name, token))
+        return await self._threads.run(lambda: self._client.check(name, token))
 
     async def close(self) -> None:
-        await _in_thread(self._client.close)
+        await _Threads(1).run(functools.partial(self._client._process().close, _caller()))
+
+    async def __aenter__(self) -> Client:  # noqa: PYI034 (Self needs Python 3.11)
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
 
 
-def connect(*endpoints: str, **settings: Any) -> Client:
+def connect(*endpoints: str, **settings: Unpack[_client.Settings]) -> Client:
     """Creates a client, with the arguments of `holdfast.connect`."""
     return Client(_client.connect(*endpoints, **settings))

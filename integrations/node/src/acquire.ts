@@ -1,0 +1,208 @@
+// Waits for locks, with a limited number of connections.
+import { hostname } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
+import { abandonAtExit, forget } from "./exit.js";
+import { MAX_ATTEMPT_MS, type Answer, type Body, type Nodes } from "./nodes.js";
+import { Request, abandon, newId } from "./request.js";
+
+export interface LockOptions {
+  /** The time for which the lock outlives a holder that has died. The default is 10 s. */
+  ttlMs?: number;
+  /** The time after which `NotAcquired` is thrown. The default is no limit, and 0 for `tryLock`. */
+  waitMs?: number;
+  /** Cancels the wait. It has no effect once the lock is held. */
+  signal?: AbortSignal;
+  /** Other shared holders can have the lock at the same time. */
+  shared?: boolean;
+  /** Makes the name a semaphore with this many permits, of which the holder takes `permits` (default 1). */
+  capacity?: number;
+  permits?: number;
+  /** A text that others can read with `leader`. */
+  value?: string;
+  /** Describes the holder to people. */
+  label?: string;
+  /** Renews the lock only while `Held.progress` is called at least this often. */
+  progressWithinMs?: number;
+}
+
+const OPTIONS = ["ttlMs", "waitMs", "signal", "shared", "capacity", "permits", "value", "label", "progressWithinMs"];
+const MAX_OPEN_WAITS = 32; // requests that a node keeps open until the grant; further waits poll
+const MAX_WAITS_PER_LOCK = 4; // in the queue of the cluster; further ones queue in this process
+const MAX_OPEN_MS = 5000;
+const MAX_POLL_PAUSE_MS = 1000;
+const MIN_ATTEMPT_MS = 500;
+
+/** @internal */
+export function checkOptions(options: LockOptions): LockOptions {
+  checkKeys("option", options, OPTIONS);
+  return options;
+}
+
+/** @internal The waits of one client. */
+export class Waits {
+  readonly queues = new Map<string, Acquire[]>();
+  open = 0;
+}
+
+/** @internal One call that takes a lock, as a series of steps with one request each. */
+export class Acquire {
+  readonly request: Request;
+  readonly progressWithinMs: number;
+  readonly #cancelled = new AbortController();
+  readonly #turn = new AbortController();
+  readonly #body: Record<string, unknown>;
+  readonly #end: number;
+  #isQueued = false;
+  #holder = "";
+
+  constructor(
+    private readonly nodes: Nodes,
+    private readonly waits: Waits,
+    names: readonly string[],
+    private readonly options: LockOptions,
+  ) {
+    const { shared, capacity, permits, value = "" } = checkOptions(options);
+    for (const name of names) {
+      if (typeof name !== "string") throw new InvalidArgument(`name is ${String(name)}; it must be a string`);
+    }
+    if (capacity === undefined ? permits !== undefined : shared) {
+      throw new InvalidArgument("permits needs a capacity, and a semaphore cannot be shared");
+    }
+    this.request = new Request(names, Math.floor(millis("ttlMs", options.ttlMs ?? 10_000, 100, 86_400_000)));
+    this.#end = performance.now() + millis("waitMs", options.waitMs ?? Infinity, 0, Infinity);
+    this.progressWithinMs = millis("progressWithinMs", options.progressWithinMs ?? Infinity, 1, Infinity);
+    const terms =
+      capacity === undefined
+        ? { mode: shared ? "SHARED" : "EXCLUSIVE", value }
+        : { mode: "SEMAPHORE", value, capacity, permits: permits ?? 1 };
+    const wants = names.map((name) => ({ name, terms }));
+    this.#body = {
+      ...(wants.length === 1 ? wants[0] : { wants }),
+      owner: this.request.owner,
+      ownerLabel: options.label ?? `Node.js process ${hostname()} ${process.pid}`,
+      ttlMs: this.request.ttlMs,
+    };
+  }
+
+  cancel(reason: unknown): void {
+    this.#cancelled.abort(reason);
+    this.#turn.abort();
+  }
+
+  /** Passes the grant to `keep`, with no pause in which a cancellation could come between them. */
+  async run<T>(keep: (grant: Answer) => T): Promise<T> {
+    const { signal } = this.options;
+    signal?.throwIfAborted();
+    const cancel = () => this.cancel(signal?.reason);
+    signal?.addEventListener("abort", cancel);
+    const queue = this.waits.queues.get(this.request.title) ?? [];
+    this.waits.queues.set(this.request.title, queue);
+    if (queue.push(this) <= MAX_WAITS_PER_LOCK) this.#turn.abort();
+    abandonAtExit(this.request, this.nodes);
+    try {
+      while (this.#leftMs && !this.#turn.signal.aborted) await pause(Math.min(this.#leftMs, 60_000), this.#turn.signal);
+      for (;;) {
+        const grant = await this.#step();
+        this.#cancelled.signal.throwIfAborted();
+        if (grant) return keep(grant);
+      }
+    } catch (error) {
+      // A cancellation or an unknown outcome can have left the request in the queue, or even granted it.
+      const isUnknown = this.#cancelled.signal.aborted || !(error instanceof HoldfastError) || error.mayHaveHappened;
+      if (isUnknown || this.#isQueued) await abandon(this.nodes, this.request);
+      forget(this.request);
+      throw error;
+    } finally {
+      signal?.removeEventListener("abort", cancel);
+      queue.splice(queue.indexOf(this), 1);
+      queue.slice(0, MAX_WAITS_PER_LOCK).forEach((it) => it.#turn.abort());
+      if (queue.length === 0) this.waits.queues.delete(this.request.title);
+    }
+  }
+
+  get #leftMs(): number {
+    return Math.max(0, this.#end - performance.now());
+  }
+
+  get #isOverdue(): boolean {
+    return performance.now() > this.#end + this.nodes.settings.timeoutMs;
+  }
+
+  async #step(): Promise<Answer | void> {
+    const isOpen = this.#leftMs > 0 && this.waits.open < MAX_OPEN_WAITS;
+    let answer: Answer;
+    this.waits.open += Number(isOpen);
+    try {
+      answer = await this.#send(isOpen);
+    } catch (error) {
+      return this.#onError(error);
+    } finally {
+      this.waits.open -= Number(isOpen);
+    }
+    const { granted, notGranted, ended, waiting } = answer.body;
+    this.#isQueued = Boolean(waiting ?? granted);
+    if (granted) return this.#onGranted(answer);
+    if (notGranted) throw this.#refusal(notGranted);
+    if (ended) return this.#onEnded(ended.how);
+    this.#holder = waiting?.holder?.ownerLabel ?? "";
+    const pollMs = Math.min(MAX_POLL_PAUSE_MS, this.request.ttlMs / 3, this.#leftMs + 50);
+    if (!isOpen) await pause(pollMs, this.#cancelled.signal);
+  }
+
+  async #send(isOpen: boolean): Promise<Answer> {
+    const { nodes, request } = this;
+    const { signal } = this.#cancelled;
+    signal.throwIfAborted();
+    if (!request.tag) {
+      const issuedAt = nodes.recentLeaseTime() ?? (await nodes.askLeaseTime(signal));
+      this.#body.waitMs = this.#leftMs > 1e12 ? -1 : Math.ceil(this.#leftMs);
+      request.tag = { id: newId(), issuedAt };
+    }
+    // The first answer comes before the end of the wait, because only that one names the holder.
+    const firstWithinMs = this.#isQueued ? Infinity : this.#leftMs / 2;
+    const blockMs = (isOpen && Math.floor(Math.min(request.ttlMs / 3, MAX_OPEN_MS, firstWithinMs))) || 1;
+    const answerMs = Math.min(Math.max(request.ttlMs / 5, MIN_ATTEMPT_MS), nodes.settings.timeoutMs / 3, MAX_ATTEMPT_MS);
+    const body = { ...this.#body, tag: request.tag, blockMs };
+    return nodes.call(`${request.path}/acquire`, body, { attemptMs: blockMs + answerMs, signal });
+  }
+
+  #onError(error: unknown): Promise<void> {
+    if (error instanceof HoldfastError && error.reason === "TOO_LATE" && !this.#isOverdue) {
+      this.request.tag = undefined; // it has no hold and no place, or it would have been recognized
+    } else if (!(error instanceof Unavailable && this.#isQueued && this.#leftMs)) {
+      throw error;
+    }
+    return sleep(50);
+  }
+
+  /** After a slow answer, the same request renews the lease or reports its end. */
+  #onGranted(answer: Answer): Answer | void {
+    if (performance.now() - answer.sent.monotonic < this.request.ttlMs / 2) return answer;
+    if (this.#isOverdue) {
+      throw new Unavailable(`the answers about ${this.request.title} take too long for its TTL`, "UNAVAILABLE", true);
+    }
+  }
+
+  #onEnded(how: string): void {
+    if (how === "TIMED_OUT" || !this.#leftMs) throw this.#timedOut();
+    this.request.tag = undefined; // this process was frozen or cut off, and has lost its place
+  }
+
+  #refusal({ reason, holder, capacity, name = this.request.title }: NonNullable<Body["notGranted"]>): HoldfastError {
+    if (reason === "HELD") {
+      this.#holder = holder?.ownerLabel ?? "";
+      if (this.options.waitMs !== 0) return this.#timedOut();
+      return new NotAcquired(`${name} is locked by ${this.#holder || "another client"}`, reason);
+    }
+    const kind = capacity ? `a semaphore with capacity ${capacity}` : "a lock";
+    return new HoldfastError(reason === "OTHER_KIND" ? `${name} is in use as ${kind}` : `${name}: ${reason}`, reason);
+  }
+
+  #timedOut(): NotAcquired {
+    const holder = this.#holder && `; it is locked by ${this.#holder}`;
+    return new NotAcquired(`${this.request.title} was not granted in time${holder}`, "TIMED_OUT");
+  }
+}
+
+const pause = (ms: number, until: AbortSignal) => sleep(ms, undefined, { signal: until }).catch(() => {});

@@ -1,0 +1,116 @@
+// The forms in which programs use locks and guards, with a cluster and PostgreSQL. ClientScenariosIT runs this.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { inspect } from "node:util";
+import { connect, fencedTransaction, fencedUpdate, type FencedUpdate, type Held } from "holdfast";
+import { buildSync } from "esbuild";
+import pg from "pg";
+
+const ttlMs = 600_000; // a lock that is free afterwards was released
+const TOKEN = 2n ** 60n + 1n; // not exact as a number
+const client = () => connect([], { timeoutMs: 60_000 });
+const other = client();
+const database = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true });
+
+async function block(held: Held): Promise<string> {
+  await using own = held;
+  return inspect(own);
+}
+
+test("a grant has one block, and does not show its owner", async () => {
+  const held = await client().lock(randomUUID(), { ttlMs });
+  assert.doesNotMatch(await block(held), /owner|request/);
+  await assert.rejects(block(held), { name: "UsageError", message: /withLock/ });
+});
+
+test("close releases a lock whose work has ended, and keeps that of a block", async () => {
+  const [locks, name, losses] = [client(), randomUUID(), [] as string[]];
+  await locks.withLock(`${name}/released`, (held) => held.onLost((loss) => losses.push(loss.message)));
+  const idle = await locks.lock(`${name}/idle`, { ttlMs });
+  await assert.rejects(async () => {
+    await using held = await locks.lock(name, { ttlMs });
+    held.onLost((loss) => losses.push(loss.message));
+    await locks.close();
+    assert.deepEqual([await other.get(idle.name), await other.check(name, held.token)], [null, true]);
+  }, /^LockLost/);
+  assert.deepEqual(losses, [`${name} is no longer held: the client was closed`]);
+  assert.equal(await other.get(name), null);
+  await assert.rejects(block(idle), { name: "LockLost" });
+});
+
+test("many calls take turns, and a wait ends in time while it queues in the process", async () => {
+  const [locks, name] = [client(), randomUUID()];
+  const first = await other.lock(name, { ttlMs, label: "the other" });
+  const calls = Array.from({ length: 20 }, () => locks.withLock(name, { ttlMs }, (it) => other.check(name, it.token)));
+  await assert.rejects(locks.lock(name, { waitMs: 100 }), /not granted in time; it is locked by the other/);
+  await first.release();
+  assert.ok((await Promise.all(calls)).every(Boolean));
+});
+
+test("an observer sees each leader", async () => {
+  const [locks, name] = [client(), randomUUID()];
+  const leaders = locks.observe(name);
+  assert.equal((await leaders.next()).value, null);
+  const held = await other.elect(name, "a:1", { ttlMs });
+  assert.deepEqual((await leaders.next()).value, { value: "a:1", token: held.token });
+  await held.release();
+  assert.equal((await leaders.next()).value, null);
+  const last = leaders.next();
+  await locks.close();
+  assert.ok((await last).done);
+});
+
+for (const form of ["require", "cjs", "esm"] as const) {
+  test(`the end of a program releases its locks and keeps its lease: ${form}`, async () => {
+    const name = randomUUID();
+    const load = form === "require" ? `const { connect } = require("holdfast")` : `import { connect } from "holdfast"`;
+    const contents = `${load}; const locks = connect([], { timeoutMs: 60000 });
+      locks.lockAll(["${name}/a", "${name}/b"], { ttlMs: ${ttlMs} })
+        .then(() => locks.lease("${name}", { ttlMs: ${ttlMs}, value: "done" }))`;
+    const bundle = (format: "cjs" | "esm") =>
+      buildSync({ stdin: { contents, resolveDir: "." }, bundle: true, minify: true, platform: "node", format, write: false });
+    const input = form === "require" ? contents : bundle(form).outputFiles[0]!.text;
+    execFileSync(process.execPath, [`--input-type=${form === "esm" ? "module" : "commonjs"}`], { input });
+    assert.deepEqual([await other.get(`${name}/a`), await other.get(`${name}/b`)], [null, null]);
+    assert.equal(await other.lease(name, { ttlMs }), null);
+    assert.equal((await other.get(name))?.holders[0]?.value, "done");
+  });
+}
+
+test("a fenced update accepts the first and an equal token, and refuses an older one", async () => {
+  await database.query(`CREATE TABLE "o""dd" (id int, "select" text, stock int, last_fencing_token bigint);
+    INSERT INTO "o""dd" (id, stock) VALUES (1, 5), (2, 7), (3, 7)`);
+  const update = (token: bigint, it: Partial<FencedUpdate>) =>
+    fencedUpdate(database, token, 'public.o"dd', { where: { id: 1 }, ...it });
+  await update(TOKEN, { set: { select: "'; --" }, where: { id: 1, select: null } });
+  await update(TOKEN, { add: { stock: -1 } });
+  await assert.rejects(update(TOKEN, { add: { stock: -1 }, once: true }), /^StaleToken.*written already/);
+  await assert.rejects(update(TOKEN - 1n, { set: { select: "late" } }), { name: "StaleToken" });
+  await assert.rejects(update(TOKEN, { where: { id: 4 } }), { name: "RowMissing" });
+  await assert.rejects(update(TOKEN, { where: { stock: 7 } }), { name: "UsageError" });
+  await assert.rejects(update(TOKEN, { where: { id: undefined } }), { name: "InvalidArgument" });
+  const { rows } = await database.query(`SELECT * FROM "o""dd" WHERE id = 1`);
+  assert.deepEqual(rows, [{ id: 1, select: "'; --", stock: 4, last_fencing_token: String(TOKEN) }]);
+});
+
+test("a fenced transaction commits unless its token is stale or its work fails", async () => {
+  await database.query("CREATE TABLE payments (id int PRIMARY KEY)");
+  await using held = await other.lock(randomUUID(), { ttlMs });
+  const insert = (by: Held | bigint, id: number, more = "SELECT 1") =>
+    fencedTransaction(
+      database,
+      by,
+      async (sql) => {
+        await sql.query("INSERT INTO payments VALUES ($1)", [id]);
+        await sql.query(more).catch(() => {});
+      },
+      by === held ? {} : { resource: held.name },
+    );
+  await insert(held, 1);
+  await assert.rejects(insert(held.token - 1n, 2), { name: "StaleToken" });
+  await assert.rejects(insert(held, 1), /duplicate key/);
+  await assert.rejects(insert(held, 3, "SELECT 1 / 0"), /rolled back/);
+  assert.deepEqual((await database.query("SELECT id FROM payments")).rows, [{ id: 1 }]);
+});

@@ -1,0 +1,295 @@
+"""Waits for locks, with a limited number of connections."""
+
+from __future__ import annotations
+
+import math
+import os
+import socket
+import threading
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from datetime import timedelta
+from typing import TypedDict, Union
+
+from ._errors import HoldfastError, InvalidArgument, NotAcquired, Unavailable
+from ._leases import Lease, Leases, Request, Signal, Worker, new_id
+from ._nodes import MAX_ATTEMPT_SECONDS, Answer, Json, Nodes, now
+
+Seconds = Union[float, timedelta]
+
+MAX_OPEN_WAITS = 32  # requests that a node keeps open until the grant; further waits poll
+_MAX_WAITS_PER_LOCK = 4  # in the queue of the cluster; further ones queue in this process
+_MAX_OPEN_SECONDS = 5
+_MAX_POLL_PAUSE = 1
+_MIN_ATTEMPT_SECONDS = 0.5
+
+
+class _CommonOptions(TypedDict, total=False):
+    ttl: Seconds
+    shared: bool
+    capacity: int | None
+    permits: int
+    label: str | None
+    progress_within: Seconds | None
+
+
+class TryOptions(_CommonOptions, total=False):
+    value: str
+
+
+class ElectOptions(_CommonOptions, total=False):
+    wait: Seconds | None
+
+
+class Options(TryOptions, total=False):
+    """The options of `Client.lock`."""
+
+    wait: Seconds | None
+
+
+def seconds(field: str, value: object, least: float, most: float = math.inf) -> float:
+    number = value.total_seconds() if isinstance(value, timedelta) else value
+    if isinstance(number, (int, float)) and not isinstance(number, bool) and least <= number <= most:
+        return number
+    raise InvalidArgument(f"{field} is {value!r}; it must be a number of seconds from {least} to {most}")
+
+
+def name_list(names: Iterable[str]) -> list[str]:
+    found = [] if isinstance(names, str) else list(dict.fromkeys(names))
+    if not found:
+        raise InvalidArgument(f'names is {names!r}; it must be a list of names, as in lock_all(["a", "b"])')
+    return found
+
+
+class Process(Leases):
+    """The leases and the waits of one client in one process."""
+
+    def __init__(self, client: object, nodes: Nodes, timeout: float) -> None:
+        super().__init__(client, nodes, timeout)
+        self.is_closed = False
+        self.queues: dict[str, list[Acquire]] = {}
+        self.open_waits = threading.Semaphore(MAX_OPEN_WAITS)
+
+    def close(self, caller: Worker, is_exit: bool = False) -> None:
+        """Ends all waits and holds. Releases a lock only if no work can still rely on it."""
+        with self.lock:
+            self.is_closed = True
+            waits = [it for queue in self.queues.values() for it in queue if not it.lease]
+            leases = list(self.open)
+        for wait in waits:
+            wait.interrupt()
+        for lease in leases:
+            lease.end("the client was closed")
+        end = now() + self.timeout
+        for lease in leases:
+            if now() < end and (is_exit or not lease.is_in_block) and not lease.has_other_worker(caller):
+                lease.free()
+        for wait in waits:
+            if now() < end:
+                self.abandon(wait.request)
+        self.route.close()
+
+
+class Acquire:
+    """One call that takes a lock, as a series of steps with one request each."""
+
+    def __init__(
+        self,
+        process: Process,
+        worker: Worker,
+        names: list[str],
+        is_renewed: bool = True,
+        /,
+        ttl: Seconds = 10,
+        wait: Seconds | None = None,
+        shared: bool = False,
+        capacity: int | None = None,
+        permits: int = 1,
+        value: str = "",
+        label: str | None = None,
+        progress_within: Seconds | None = None,
+    ) -> None:
+        for name in names:
+            if not isinstance(name, str):
+                raise InvalidArgument(f"name is {name!r}; it must be a string")
+        if (shared and capacity is not None) or (permits != 1 and capacity is None):
+            raise InvalidArgument("permits needs a capacity, and a semaphore cannot be shared")
+        self.request = Request(names, round(seconds("ttl", ttl, 0.1, 86_400), 3))
+        self.lease: Lease | None = None
+        self._process, self._worker, self._is_renewed = process, worker, is_renewed
+        self._max_wait = math.inf if wait is None else seconds("wait", wait, 0)
+        self._end = now() + self._max_wait
+        self._progress = math.inf if progress_within is None else seconds("progress_within", progress_within, 0.001)
+        self._turn, self._cancelled = Signal(), Signal()
+        self._is_queued = False
+        self._pause = 0.0
+        self._holder = ""
+        terms: Json = {"mode": "SHARED" if shared else "EXCLUSIVE", "value": value}
+        if capacity is not None:
+            terms.update(mode="SEMAPHORE", capacity=capacity, permits=permits)
+        wants: list[Json] = [{"name": name, "terms": terms} for name in names]
+        self._body: Json = {
+            **(wants[0] if len(wants) == 1 else {"wants": wants}),
+            "owner": self.request.owner,
+            "ownerLabel": f"Python process {socket.gethostname()} {os.getpid()}" if label is None else label,
+            "ttlMs": round(self.request.ttl * 1000),
+        }
+
+    def run(self) -> Lease:
+        with self.in_local_queue():
+            try:
+                while not self.lease:
+                    signal, pause = self.next_pause()
+                    signal.wait(pause)
+                    self.step(now())
+                return self.lease
+            except BaseException as e:
+                if self.needs_cancel(e):
+                    self.cancel()
+                raise
+
+    @contextmanager
+    def in_local_queue(self) -> Iterator[None]:
+        process, key = self._process, self.request.title
+        with process.lock:
+            queue = process.queues.setdefault(key, [])
+            queue.append(self)
+            is_first = len(queue) <= _MAX_WAITS_PER_LOCK
+        try:
+            if is_first or process.is_closed:
+                self._turn.set()
+            yield
+        finally:
+            with process.lock:
+                queue.remove(self)
+                first = queue[:_MAX_WAITS_PER_LOCK]
+                if not queue:
+                    del process.queues[key]
+            for it in first:
+                it._turn.set()
+
+    def next_pause(self) -> tuple[Signal, float]:
+        """Returns the longest pause before the next step, and the signal that ends it early."""
+        return (self._cancelled, self._pause) if self._turn.is_set() else (self._turn, min(self._left(), 60))
+
+    def step(self, started: float) -> None:
+        """Sends one request, and sets `lease` after a grant. The time limit for finding a node began at `started`."""
+        self._pause = 0
+        self._check_wanted()
+        if self._left() and not self._turn.is_set():
+            return
+        is_open = self._left() > 0 and self._process.open_waits.acquire(blocking=False)
+        try:
+            answer = self._send(is_open, max(started + self._process.timeout - now(), _MIN_ATTEMPT_SECONDS))
+        except HoldfastError as e:
+            self._on_error(e)
+            return
+        finally:
+            if is_open:
+                self._process.open_waits.release()
+        body = answer.body
+        self._is_queued = "waiting" in body or "granted" in body
+        if "granted" in body:
+            self._on_granted(answer)
+        elif "notGranted" in body:
+            raise self._refusal(body["notGranted"])
+        elif "ended" in body:
+            self._on_ended(body["ended"])
+        else:
+            self._holder = body.get("waiting", {}).get("holder", {}).get("ownerLabel", "")
+            self._pause = 0 if is_open else min(_MAX_POLL_PAUSE, self.request.ttl / 3, self._left() + 0.05)
+        if not self.lease and self._is_over():
+            self._process.abandon(self.request)  # the cancellation can have come before the request had its tag
+            self._is_queued = False
+
+    def _send(self, is_open: bool, timeout: float) -> Answer:
+        process, request = self._process, self.request
+        nodes, route = process.nodes, process.route
+        if not request.tag:
+            lease_time = nodes.recent_lease_time() or nodes.ask_lease_time(route, timeout, self._is_over)
+            self._body["waitMs"] = -1 if self._left() > 1e9 else math.ceil(self._left() * 1000)
+            request.tag = {"id": new_id(), "issuedAt": lease_time}
+        # The first answer comes before the end of the wait, because only that one names the holder.
+        first_within = math.inf if self._is_queued else self._left() / 2
+        open_for = max(min(request.ttl / 3, _MAX_OPEN_SECONDS, first_within) if is_open else 0, 0.001)
+        answer_within = min(max(request.ttl / 5, _MIN_ATTEMPT_SECONDS), process.timeout / 3, MAX_ATTEMPT_SECONDS)
+        body = {**self._body, "tag": request.tag, "blockMs": round(open_for * 1000)}
+        return nodes.call(route, f"{request.path}/acquire", body, timeout, open_for + answer_within, self._is_over)
+
+    def _on_error(self, error: HoldfastError) -> None:
+        if isinstance(error, Unavailable) and self._is_over():
+            raise self._cancellation(error.may_have_happened) from error
+        if error.reason == "TOO_LATE" and not self._is_overdue():
+            self.request.tag = None  # it has no hold and no place, or it would have been recognized
+        elif not (isinstance(error, Unavailable) and self._is_queued and self._left()):
+            raise error
+        self._pause = 0.05
+
+    def _on_granted(self, answer: Answer) -> None:
+        if now() - answer.sent >= self.request.ttl / 2:
+            if self._is_overdue():
+                raise Unavailable(f"the answers take more than half of the TTL of {self.request.ttl} s", "UNAVAILABLE")
+            return  # the same request renews the lease or reports its end
+        lease = Lease(self._process, self.request, answer, self._progress, self._worker)
+        with self._process.lock:  # so that `cancel` and `close` either prevent the hold or find it
+            if self._is_over():
+                return
+            self.lease = lease
+            if self._is_renewed:
+                self._process.open.add(lease)
+        if self._is_renewed:
+            self._process.renew(lease)
+
+    def _on_ended(self, ended: Json) -> None:
+        if ended.get("how") == "TIMED_OUT" or not self._left():
+            raise self._timed_out()
+        self.request.tag = None  # this process was frozen or cut off, and has lost its place
+
+    def _refusal(self, refusal: Json) -> HoldfastError:
+        name, reason = refusal.get("name") or self.request.title, refusal.get("reason", "")
+        if reason == "HELD":
+            self._holder = refusal.get("holder", {}).get("ownerLabel", "")
+            held = NotAcquired(f"{name} is locked by {self._holder or 'another client'}", reason)
+            return self._timed_out() if self._max_wait else held
+        kind = f"a semaphore with capacity {refusal['capacity']}" if refusal.get("capacity") else "a lock"
+        return HoldfastError(f"{name} is in use as {kind}" if reason == "OTHER_KIND" else f"{name}: {reason}", reason)
+
+    def _timed_out(self) -> NotAcquired:
+        holder = self._holder and f"; it is locked by {self._holder}"
+        return NotAcquired(f"{self.request.title} was not granted in time{holder}", "TIMED_OUT")
+
+    def _cancellation(self, may_have_happened: bool = False) -> HoldfastError:
+        cause = "the client is closed" if self._process.is_closed else "its caller has left"
+        return HoldfastError(f"the wait for {self.request.title} was cancelled: {cause}", "CANCELLED", may_have_happened)
+
+    def _check_wanted(self) -> None:
+        self._process.route.check_process()
+        if self._is_over():
+            raise self._cancellation()
+
+    def _left(self) -> float:
+        return max(0, self._end - now())
+
+    def _is_overdue(self) -> bool:
+        return now() > self._end + self._process.timeout
+
+    def _is_over(self) -> bool:
+        return self._cancelled.is_set() or self._process.is_closed
+
+    def needs_cancel(self, error: BaseException) -> bool:
+        """An interrupt or an unknown outcome can have left the request in the queue, or even granted it."""
+        is_unknown = not isinstance(error, HoldfastError) or error.may_have_happened
+        return (is_unknown or self._is_queued) and not self._process.route.is_inherited
+
+    def interrupt(self) -> None:
+        self._cancelled.set()
+        self._turn.set()
+
+    def cancel(self) -> None:
+        """Leaves the queue, and releases the lock if it was granted meanwhile. Only for a caller that has left."""
+        self.interrupt()
+        with self._process.lock:
+            lease = self.lease
+        if lease:
+            lease.lose("its acquire was cancelled")  # also if no node answers below
+        self._process.abandon(self.request)

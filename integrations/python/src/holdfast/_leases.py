@@ -1,0 +1,333 @@
+"""The leases of a client: their deadlines, their renewal and their release."""
+
+from __future__ import annotations
+
+import base64
+import logging
+import math
+import os
+import threading
+import time
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, NamedTuple, Union
+
+from ._errors import HoldfastError, LockLost, Unavailable, UsageError
+from ._nodes import MAX_ATTEMPT_SECONDS, Answer, Json, Nodes, Route, now
+
+if TYPE_CHECKING:
+    import asyncio
+
+Worker = Union[threading.Thread, "asyncio.Task[Any]"]
+
+log = logging.getLogger("holdfast")
+
+_MAX_RENEWALS = 500  # in one request, so that long names fit
+_MAX_GIVE_WAY_SECONDS = 0.25
+_RELEASED = "it was released"
+
+
+class Notice(NamedTuple):
+    """Announces that an operator revokes a lock."""
+
+    reason: str
+    by: str
+
+
+class Signal(threading.Event):
+    """An event with listeners. They run at least once, in the thread that sets it, and must not block."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.listeners: list[Callable[[], object]] = []
+
+    def listen(self, listener: Callable[[], object]) -> None:
+        self.listeners.append(listener)
+        if self.is_set():
+            listener()
+
+    def set(self) -> None:
+        super().set()
+        for listener in list(self.listeners):
+            listener()
+
+
+class Request:
+    """Asks for one lock or several. It has an owner of its own, and all its retries have the same tag."""
+
+    def __init__(self, names: list[str], ttl: float) -> None:
+        self.names, self.title, self.ttl = names, ", ".join(names), ttl
+        self.owner = new_id()
+        self.tag: Json | None = None
+        self.path = "lock" if len(names) == 1 else "locks"
+        self.subject: Json = {"name": names[0]} if len(names) == 1 else {"names": names}
+        self.subject["owner"] = self.owner
+
+
+class Lease:
+    """A granted request with its deadline. Any thread can use it."""
+
+    def __init__(self, leases: Leases, request: Request, grant: Answer, progress_within: float, worker: Worker) -> None:
+        granted = grant.body["granted"]
+        self.request, self.token = request, int(granted["token"])
+        self.ended, self.revoked = Signal(), Signal()
+        self.notice: Notice | None = None
+        self.workers = {worker}
+        """The threads or tasks whose work can rely on the lock."""
+        self.is_in_block = False
+        self.progressed_at = now()
+        self.refused_at: float | None = None
+        self.group: RenewalGroup | None = None
+        self._leases, self._cluster_id, self._progress_within = leases, grant.cluster_id, progress_within
+        self._cause = ""
+        self._is_released = False
+        self.extend(grant.sent, [it["notice"] for it in granted.get("holds", [granted]) if "notice" in it])
+
+    def extend(self, sent: float, notices: list[Json]) -> None:
+        seconds = min([self.request.ttl, *(int(it.get("remainingMs", 0)) / 1000 for it in notices)])
+        self.renewed_at, self.refused_at = sent, None
+        self.deadline = sent + seconds * 0.99 - min(0.1, seconds / 20)  # less the clock drift and a margin
+        if notices and not self.notice:
+            self.notice = Notice(notices[0].get("reason", ""), notices[0].get("by", ""))
+            self.revoked.set()
+
+    def age(self) -> float:
+        """Returns the part of the TTL that has passed since the last renewal."""
+        return (now() - self.renewed_at) / self.request.ttl
+
+    def is_active(self) -> bool:
+        return now() - self.progressed_at <= self._progress_within
+
+    def is_live(self) -> bool:
+        if self._leases.route.is_inherited:
+            return False
+        if self._cluster_id not in ("", self._leases.nodes.cluster_id):
+            self.lose("its cluster was replaced")
+        elif now() >= self.deadline:
+            cause = "its lease was not renewed in time" if self.is_active() else "its holder reported no progress"
+            self.lose(f"it was revoked ({self.notice.reason})" if self.notice else cause)
+        return not self._cause
+
+    def is_held(self) -> bool:
+        """Like `is_live`, for the threads of the program."""
+        if self.group and self.is_live():
+            self.group.give_way(self)
+        return self.is_live()
+
+    def loss(self) -> LockLost | None:
+        return None if self._cause == _RELEASED else self.error()
+
+    def error(self) -> LockLost:
+        cause = self._cause or "it belongs to the parent process"
+        return LockLost(f"{self.request.title} is no longer held: {cause}", "LOST")
+
+    def lose(self, cause: str) -> None:
+        if self.end(cause):
+            self._leases.open.discard(self)
+
+    def end(self, cause: str) -> bool:
+        """Stops the renewal and tells the program, unless this has happened before."""
+        with self._leases.lock:
+            if self._cause:
+                return False
+            self._cause = cause
+        self.ended.set()
+        return True
+
+    def enter(self, worker: Worker, right_form: str) -> None:
+        """Gives the lock to a block, which must be the only one."""
+        if self._leases.route.is_inherited:
+            raise self.error()
+        with self._leases.lock:
+            if self.is_in_block or self._is_released:
+                raise UsageError(
+                    f"{self.request.title} was acquired once, and another block has used that; write {right_form} for"
+                    " each block, or keep the reusable lock of `locks.mutex(name)`"
+                )
+            self.is_in_block = True
+            self.workers = {worker}
+        if not self.is_live():
+            self.is_in_block = False
+            raise self.error()
+
+    def begin_release(self) -> Callable[[], None]:
+        """Ends the hold in this process. Returns the step that tells the cluster and raises `LockLost` after a loss."""
+        if self._leases.route.is_inherited:
+            return lambda: None
+        with self._leases.lock:
+            if self._is_released:
+                return lambda: None
+            self._is_released, self.is_in_block, self.workers = True, False, set()
+        was_held = self.is_live() and self.end(_RELEASED)
+
+        def finish() -> None:
+            was_known = self.free()
+            if not was_held:
+                raise self.error()
+            if not was_known:
+                raise LockLost(f"{self.request.title} is no longer held: another client has ended it", "LOST")
+
+        return finish
+
+    def free(self) -> bool:
+        was_known = self._leases.release(self.request, self.token)
+        self._leases.open.discard(self)
+        return was_known
+
+    def has_other_worker(self, caller: Worker) -> bool:
+        return any(it is not caller and _is_running(it) for it in list(self.workers))
+
+
+def _is_running(worker: Worker) -> bool:
+    if isinstance(worker, threading.Thread):
+        return worker in threading.enumerate()
+    return not worker.done() and worker.get_loop().is_running()
+
+
+class Leases:
+    """The leases of one client in one process."""
+
+    def __init__(self, client: object, nodes: Nodes, timeout: float) -> None:
+        self._client = client  # stays alive while it has locks, so that the end of the program releases them
+        self.nodes, self.timeout, self.route = nodes, timeout, Route()
+        self.lock = threading.RLock()
+        """Guards short steps only. Under gevent it can be a native lock, so its holder must never wait."""
+        self.open: set[Lease] = set()
+        self.groups: dict[float, RenewalGroup] = {}
+
+    def renew(self, lease: Lease) -> None:
+        shortest_ttl = 4.0 ** math.floor(math.log(lease.request.ttl, 4))
+        with self.lock:
+            is_new = shortest_ttl not in self.groups
+            if is_new:
+                self.groups[shortest_ttl] = RenewalGroup(self, shortest_ttl)
+            lease.group = self.groups[shortest_ttl]
+            lease.group.members.add(lease)
+        if is_new:
+            lease.group.start()
+
+    def release(self, request: Request, token: int) -> bool:
+        """Returns false if the cluster says that the lock was no longer held."""
+        tag = {"id": new_id(), "issuedAt": self.nodes.recent_lease_time() or "0"}
+        return "notHeld" not in self._try_call("release", request, {"token": str(token), "tag": tag})
+
+    def abandon(self, request: Request) -> None:
+        """Leaves the queue, and releases the lock if it was granted."""
+        granted = request.tag and self._try_call("give-up", request, {"tag": request.tag}).get("granted")
+        if granted:
+            self.release(request, int(granted["token"]))
+
+    def _try_call(self, verb: str, request: Request, fields: Json) -> Json:
+        """Sends a request that ends a hold or a wait. If it fails, the lease ends it a little later."""
+        timeout = min(self.timeout, max(request.ttl, 1))
+        try:
+            return self.nodes.call(self.route, f"{request.path}/{verb}", {**request.subject, **fields}, timeout).body
+        except HoldfastError as e:
+            log.warning("%s can stay taken until its lease expires: %s", request.title, e)
+            return {}
+
+
+class RenewalGroup:
+    """Leases with similar TTLs. One thread renews them on its own connection, and another one reports deadlines."""
+
+    def __init__(self, leases: Leases, shortest_ttl: float) -> None:
+        self.members: set[Lease] = set()
+        self._leases, self._shortest_ttl, self._route = leases, shortest_ttl, Route(leases.route.node)
+        self._tick = min(shortest_ttl / 20, 0.5)
+        self._deadline_moved = threading.Event()
+        self._is_failing = self._is_over = False
+        self._gave_way_at = -math.inf
+
+    def start(self) -> None:
+        try:
+            for name, step in (("holdfast-renewals", self._renew), ("holdfast-deadlines", self._expire)):
+                threading.Thread(target=self._run, args=(step,), name=name, daemon=True).start()
+        except BaseException:
+            self._stop()
+            raise
+
+    def _stop(self) -> None:
+        self._is_over = True
+        self._leases.groups.pop(self._shortest_ttl, None)
+
+    def _run(self, step: Callable[[list[Lease]], None]) -> None:
+        while not self._is_over and not self._route.is_inherited:
+            try:
+                self.members.difference_update([it for it in list(self.members) if not it.is_live()])
+                with self._leases.lock:
+                    if not self.members and not self._is_over:
+                        self._stop()
+                step(list(self.members))
+            except Exception:
+                log.exception("%s failed", threading.current_thread().name)
+                time.sleep(self._tick)
+        self._route.close()
+
+    def _expire(self, leases: list[Lease]) -> None:
+        self._deadline_moved.wait(min([self._tick, *(it.deadline - now() for it in leases)]))
+        self._deadline_moved.clear()
+
+    def _renew(self, leases: list[Lease]) -> None:
+        # Leases that are nearly due share the request. One that was refused is sent alone, when no other one is due.
+        due = sorted((it for it in leases if it.age() >= 1 / 4 and it.is_active()), key=lambda it: it.deadline)
+        accepted = [it for it in due if it.refused_at is None]
+        refused = [it for it in due if it.refused_at is not None and now() - it.refused_at > it.request.ttl / 10]
+        if any(it.age() >= 1 / 3 for it in accepted):
+            self._send(accepted[: _MAX_RENEWALS // max(len(it.request.names) for it in accepted)])
+        elif refused:
+            self._send(refused[:1])
+        else:
+            time.sleep(self._tick)
+
+    def _send(self, due: list[Lease]) -> None:
+        named = [(lease, name) for lease in due for name in lease.request.names]
+        holds = [
+            {"ownerId": it.request.owner, "name": name, "token": str(it.token), "ttlMs": round(it.request.ttl * 1000)}
+            for it, name in named
+        ]
+        timeout = min(MAX_ATTEMPT_SECONDS, *(it.request.ttl / 5 for it in due))
+        try:
+            answer = self._leases.nodes.call(self._route, "leases/renew", {"holds": holds}, timeout, timeout)
+        except Unavailable as e:
+            if not self._is_failing:
+                log.warning("Cannot renew %d locks, such as %s: %s", len(due), due[0].request.title, e)
+            self._is_failing = True
+            time.sleep(min(self._tick, 0.2))
+        except HoldfastError as e:
+            self._find_refused(due, e)
+        else:
+            self._is_failing = False
+            self._apply(answer, [lease for lease, _ in named])
+
+    def _find_refused(self, due: list[Lease], error: HoldfastError) -> None:
+        """A node refuses the whole request for one name without a permission, so the halves are sent separately."""
+        if len(due) > 1:
+            self._send(due[: len(due) // 2])
+            self._send(due[len(due) // 2 :])
+        elif due[0].is_live():
+            if due[0].refused_at is None:
+                log.warning("Cannot renew %s: %s", due[0].request.title, error)
+            due[0].refused_at = now()
+
+    def _apply(self, answer: Answer, lease_at: list[Lease]) -> None:
+        for position in answer.body.get("goneHolds", []):
+            lease_at[position].lose("the cluster has ended it")
+        notices: dict[Lease, list[Json]] = {lease: [] for lease in lease_at}
+        for it in answer.body.get("revoking", []):
+            notices[lease_at[it.get("hold", 0)]].append(it.get("notice", {}))
+        for lease, own in notices.items():
+            if lease.is_live():
+                lease.extend(answer.sent, own)
+        self._deadline_moved.set()
+
+    def give_way(self, lease: Lease) -> None:
+        """Pauses the caller for an overdue renewal, which needs the interpreter's lock several times in a row."""
+        is_overdue = lease.age() > 0.4 and lease.is_active() and lease.refused_at is None
+        if is_overdue and not self._is_failing and now() - self._gave_way_at > lease.request.ttl / 5:
+            self._gave_way_at = now()
+            end = now() + min(_MAX_GIVE_WAY_SECONDS, lease.request.ttl / 20)
+            while lease.age() > 1 / 3 and now() < end:
+                time.sleep(0.002)
+
+
+def new_id() -> str:
+    return base64.b64encode(os.urandom(16)).decode()
