@@ -88,6 +88,8 @@ class Threads(WithCluster, unittest.TestCase):
         lock = self.locks.mutex(self.name, ttl=TTL)
         for form in (lambda: lock(coroutine), lambda: lock(generator), lock(lambda: coroutine())):
             self.assertRaises(UsageError, form)
+        self.assertRaisesRegex(UsageError, "@locks.mutex", self.locks.lock(self.name, ttl=TTL), print)
+        self.assert_free()
 
     def test_close_keeps_the_lock_of_another_thread_and_releases_that_of_its_own(self):
         with ThreadPoolExecutor(1) as thread:

@@ -28,7 +28,6 @@ queue = celery.Celery(broker="filesystem://")
 queue.conf.broker_transport_options = dict.fromkeys(("data_folder_in", "data_folder_out", "control_folder"), str(FOLDER))
 
 
-@queue.task(name="work")
 @lock
 def work():
     """The first call lasts longer than the TTL. Calls that overlap write the same number."""
@@ -37,6 +36,9 @@ def work():
     time.sleep(0.05 if count else 5)
     lock.held.check()
     counter.write_text(str(count + 1))
+
+
+task = queue.task(name="work")(work)
 
 
 def application(_, start_response):
@@ -82,7 +84,8 @@ class Servers(unittest.TestCase):
         self.check_http("uwsgi_python3 --http-socket {} --master --processes 2 --enable-threads --module servers")
 
     def test_celery(self):
-        self.check(sys.executable + " -m celery -A servers.queue worker -c 2", lambda _: work.delay())
+        queue.finalize()  # not thread-safe
+        self.check(sys.executable + " -m celery -A servers.queue worker -c 2", lambda _: task.delay())
 
 
 if __name__ == "__main__":

@@ -123,6 +123,12 @@ class Held(HeldState):
             if kind is None:
                 raise
 
+    if not TYPE_CHECKING:
+
+        def __call__(self, _):
+            self.release()
+            raise UsageError("`lock` acquires at once, so it is no decorator; write `@locks.mutex(name)`")
+
 
 class Mutex:
     """A reusable lock like `threading.Lock`, and a decorator. Each thread gets its own grant, and releases it."""
