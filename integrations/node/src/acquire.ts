@@ -162,7 +162,8 @@ export class Acquire {
     // The first answer comes before the end of the wait, because only that one names the holder.
     const firstWithinMs = this.#isQueued ? Infinity : this.#leftMs / 2;
     const blockMs = (isOpen && Math.floor(Math.min(request.ttlMs / 3, MAX_OPEN_MS, firstWithinMs))) || 1;
-    const answerMs = Math.min(Math.max(request.ttlMs / 5, MIN_ATTEMPT_MS), nodes.settings.timeoutMs / 3, MAX_ATTEMPT_MS);
+    const { timeoutMs } = nodes.settings;
+    const answerMs = Math.min(Math.max(request.ttlMs / 5, MIN_ATTEMPT_MS), timeoutMs / 3, MAX_ATTEMPT_MS);
     const body = { ...this.#body, tag: request.tag, blockMs };
     return nodes.call(`${request.path}/acquire`, body, { attemptMs: blockMs + answerMs, signal });
   }

@@ -76,7 +76,7 @@ export class Client implements AsyncDisposable {
   async withLock<T>(name: string | readonly string[], second: LockOptions | Work<T>, third?: Work<T>): Promise<T> {
     const [options, work] = typeof second === "function" && !third ? [{}, second] : [second as LockOptions, third];
     if (typeof work !== "function") {
-      throw new InvalidArgument("the work must be the last argument, as in withLock(name, options, async (held) => …)");
+      throw new InvalidArgument("the work must come last, as in withLock(name, options, async (held) => …)");
     }
     const lease = await this.#hold(Array.isArray(name) ? nameList(name) : [name as string], options);
     let result: T;

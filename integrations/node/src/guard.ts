@@ -76,7 +76,8 @@ export async function fencedUpdate(
     const { rowCount } = await database.query(writeSql, write.values);
     if (rowCount === 1) return;
     if (rowCount !== 0) {
-      throw new UsageError(`${rowCount} rows of ${table} were written, but \`where\` must select one; roll back`, "", true);
+      const problem = `${rowCount} rows of ${table} were written, but \`where\` must select one; roll back`;
+      throw new UsageError(problem, "", true);
     }
     const [row] = (await database.query(readSql, read.values)).rows as { newest: string | null }[];
     if (!row) throw new RowMissing(`${table} has no row with the given ${Object.keys(where).join(", ")}`, "MISSING");

@@ -69,8 +69,9 @@ for (const form of ["require", "cjs", "esm"] as const) {
     const contents = `${load}; const locks = connect([], { timeoutMs: 60000 });
       locks.lockAll(["${name}/a", "${name}/b"], { ttlMs: ${ttlMs} })
         .then(() => locks.lease("${name}", { ttlMs: ${ttlMs}, value: "done" }))`;
+    const stdin = { contents, resolveDir: "." };
     const bundle = (format: "cjs" | "esm") =>
-      buildSync({ stdin: { contents, resolveDir: "." }, bundle: true, minify: true, platform: "node", format, write: false });
+      buildSync({ stdin, bundle: true, minify: true, platform: "node", format, write: false });
     const input = form === "require" ? contents : bundle(form).outputFiles[0]!.text;
     execFileSync(process.execPath, [`--input-type=${form === "esm" ? "module" : "commonjs"}`], { input });
     assert.deepEqual([await other.get(`${name}/a`), await other.get(`${name}/b`)], [null, null]);

@@ -25,7 +25,8 @@ locks = holdfast.connect(timeout=60)
 locks.lock(f"start/{os.getpid()}").release()  # before the fork, and before gevent patches the worker
 lock = locks.mutex(FOLDER.name, ttl=4, wait=120)
 queue = celery.Celery(broker="filesystem://")
-queue.conf.broker_transport_options = dict.fromkeys(("data_folder_in", "data_folder_out", "control_folder"), str(FOLDER))
+folders = "data_folder_in", "data_folder_out", "control_folder"
+queue.conf.broker_transport_options = dict.fromkeys(folders, str(FOLDER))
 
 
 @lock

@@ -260,7 +260,8 @@ class Acquire:
 
     def _cancellation(self, may_have_happened: bool = False) -> HoldfastError:
         cause = "the client is closed" if self._process.is_closed else "its caller has left"
-        return HoldfastError(f"the wait for {self.request.title} was cancelled: {cause}", "CANCELLED", may_have_happened)
+        message = f"the wait for {self.request.title} was cancelled: {cause}"
+        return HoldfastError(message, "CANCELLED", may_have_happened)
 
     def _check_wanted(self) -> None:
         self._process.route.check_process()
