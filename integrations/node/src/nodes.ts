@@ -122,7 +122,7 @@ class Retry extends Error {
   }
 }
 
-/** The preferred node and the open connections for one kind of requests. */
+/** @internal The preferred node and the open connections for one kind of requests. */
 export class Route {
   readonly agents: Record<string, http.Agent>;
 
@@ -139,6 +139,7 @@ export class Route {
   }
 }
 
+/** @internal */
 export class Nodes {
   readonly urls: URL[];
   readonly settings: Required<Settings>;
