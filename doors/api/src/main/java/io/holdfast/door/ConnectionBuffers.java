@@ -23,6 +23,12 @@ public final class ConnectionBuffers {
     /** A connection that holds at most this fraction of the limit gets its answers also while memory is scarce. */
     private static final int MODEST_DIVISOR = 64;
 
+    /** The size of a message with several events. Large ones are faster, but each watcher can have one under way. */
+    public static final int LARGE_EVENTS_BYTES = 32 << 10;
+
+    /** That size while more than a quarter of the limit is used. */
+    public static final int SMALL_EVENTS_BYTES = 2 << 10;
+
     private final long maxBytes;
 
     // This object's lock guards all fields, also those of the nested classes.
@@ -167,6 +173,16 @@ public final class ConnectionBuffers {
             }
             Account largest = largest();
             return held + added >= largest.own + largest.ofShared;
+        }
+
+        /** {@return the size of the next message with several events; 0 if it must wait until others have left} */
+        public int roomForEvents() {
+            if (bytes <= maxBytes / 4) {
+                return LARGE_EVENTS_BYTES;
+            }
+            synchronized (ConnectionBuffers.this) {
+                return isScarce() && own + ofShared > maxBytes / MODEST_DIVISOR ? 0 : SMALL_EVENTS_BYTES;
+            }
         }
 
         /** {@return whether all connections together use more than half of the limit} */

@@ -33,8 +33,8 @@ public interface DoorContext {
      * limit of requests apply, and it has no order with other commands. Any thread can call this.
      *
      * @param command the encoded command, at most {@link #maxCommandBytes}
-     * @return as {@link DoorClient#submit} after {@link DoorClient#replyInLogOrder}, so it fails if this node does not
-     *     apply the command in time; a failure does not affect other commands
+     * @return as {@link DoorClient#submit}, once this node has applied the command; fails if that takes too long. It
+     *     does not wait for the delivery of earlier messages, and a failure does not affect other commands
      */
     CompletionStage<Bytes> submit(Bytes command);
 

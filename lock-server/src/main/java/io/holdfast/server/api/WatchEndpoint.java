@@ -13,11 +13,13 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;
+import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.access.EncodedEvents;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.watch.EventFilter;
 import io.holdfast.server.watch.EventPosition;
 import io.holdfast.server.watch.WatchEnd;
@@ -36,6 +38,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -71,8 +74,9 @@ final class WatchEndpoint implements BindableService {
         ServerCallHandler<WatchRequest, EncodedEvents> handler = (call, headers) -> {
             Object connection =
                     Objects.requireNonNullElse(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), "unknown");
-            return ServerCalls.<WatchRequest, EncodedEvents>asyncServerStreamingCall(
-                            (request, out) -> watch(connection, request, (ServerCallStreamObserver<EncodedEvents>) out))
+            ClientConnectionMemory memory = ClientConnectionMemory.of(call.getAttributes());
+            return ServerCalls.<WatchRequest, EncodedEvents>asyncServerStreamingCall((request, out) ->
+                            watch(connection, memory, request, (ServerCallStreamObserver<EncodedEvents>) out))
                     .startCall(call, headers);
         };
         return ServerServiceDefinition.builder(ServiceDescriptor.newBuilder(WatchServiceGrpc.SERVICE_NAME)
@@ -84,7 +88,11 @@ final class WatchEndpoint implements BindableService {
                 .build();
     }
 
-    private void watch(Object connection, WatchRequest request, ServerCallStreamObserver<EncodedEvents> out) {
+    private void watch(
+            Object connection,
+            ClientConnectionMemory memory,
+            WatchRequest request,
+            ServerCallStreamObserver<EncodedEvents> out) {
         try {
             check(request);
             requireAfterRestore(request.getFromIndex());
@@ -93,7 +101,7 @@ final class WatchEndpoint implements BindableService {
                 leave(connection);
                 throw ApiException.limit("watchers of one connection", limit);
             }
-            new Stream(connection, out).open(request);
+            new Stream(connection, memory, out).open(request);
         } catch (RuntimeException e) {
             out.onError(StatusMapper.of(e, METHOD));
         }
@@ -147,6 +155,7 @@ final class WatchEndpoint implements BindableService {
     /** The stream of one watcher. */
     private final class Stream implements WatchOutput {
         private final Object connection;
+        private final ClientConnectionMemory memory;
         private final ServerCallStreamObserver<EncodedEvents> out;
         private final boolean showsIds;
 
@@ -154,7 +163,11 @@ final class WatchEndpoint implements BindableService {
         private final AtomicReference<WatchHub.@Nullable Watch> watch = new AtomicReference<>();
         private final AtomicBoolean isClosed = new AtomicBoolean();
 
-        Stream(Object connection, ServerCallStreamObserver<EncodedEvents> out) {
+        /** The messages that wait for their turn. */
+        private final AtomicInteger unsent = new AtomicInteger();
+
+        Stream(Object connection, ClientConnectionMemory memory, ServerCallStreamObserver<EncodedEvents> out) {
+            this.memory = memory;
             this.connection = connection;
             this.out = out;
             Caller caller = Caller.CURRENT.get(); // null at a port that checks no permissions
@@ -176,6 +189,7 @@ final class WatchEndpoint implements BindableService {
                 throw ApiException.limit("watchers of the node", hub.config().maxWatchers());
             }
             watch.set(accepted.get());
+            ready(); // the first message can have left already
         }
 
         private void ready() {
@@ -200,17 +214,36 @@ final class WatchEndpoint implements BindableService {
 
         @Override
         public boolean isReady() {
-            return out.isReady();
+            return unsent.get() == 0 && out.isReady();
+        }
+
+        @Override
+        public int room() {
+            return memory.answers().roomForEvents();
         }
 
         @Override
         public void send(byte[] message) {
-            out.onNext(new EncodedEvents(message, showsIds));
+            Counted<byte[]> waiting = memory.answers().hold(message, message.length);
+            unsent.incrementAndGet();
+            memory.inTurn().execute(() -> {
+                // If the limit has dropped the message, it has closed the connection, and drops the later ones too.
+                waiting.take()
+                        .filter(it -> !isClosed.get())
+                        .ifPresent(it -> out.onNext(new EncodedEvents(it, showsIds)));
+                if (unsent.decrementAndGet() == 0 && out.isReady()) {
+                    ready();
+                }
+            });
         }
 
         @Override
         public void end(WatchEnd why) {
-            out.onError(StatusMapper.of(error(why), METHOD));
+            memory.inTurn().execute(() -> {
+                if (!isClosed.get()) {
+                    out.onError(StatusMapper.of(error(why), METHOD));
+                }
+            });
         }
     }
 

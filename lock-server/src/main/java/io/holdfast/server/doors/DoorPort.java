@@ -148,8 +148,8 @@ public final class DoorPort implements AutoCloseable {
             }
             CompletableFuture<Bytes> reply = new CompletableFuture<>();
             new OrderedCommands(endpoint, new Object(), ConnectionBuffers.unlimited())
-                    .submit(command, LeaderRouter.OWN_REQUEST, true, reply);
-            return reply;
+                    .submit(command, LeaderRouter.OWN_REQUEST, false, reply);
+            return reply.thenApplyAsync(Function.identity(), timer); // not on the thread that applies entries
         }
 
         @Override

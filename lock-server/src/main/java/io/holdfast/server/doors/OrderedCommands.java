@@ -9,6 +9,7 @@ import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.ErrorReason;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -180,7 +181,8 @@ final class OrderedCommands {
      * @return replies to the client, if the command is not repeated. It must run without the lock
      */
     private Runnable settle(Pending pending, @Nullable Outcome outcome, @Nullable Throwable failure) {
-        if (outcome instanceof Outcome.KeyspaceReply it && !(pending.isInLogOrder && pending.request != null)) {
+        boolean needsLocalApply = pending.isInLogOrder || pending.context == LeaderRouter.OWN_REQUEST;
+        if (outcome instanceof Outcome.KeyspaceReply it && !(needsLocalApply && pending.request != null)) {
             return () -> pending.reply.complete(it.reply());
         }
         if (outcome instanceof Outcome.KeyspaceReply || outcome instanceof Outcome.AlreadyAnswered) {

@@ -13,9 +13,9 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.EncodedEvents;
 import io.holdfast.server.access.MethodPermissions;
 import io.holdfast.server.doors.DoorEndpoint;
 import io.holdfast.server.error.ApiException;
@@ -38,8 +38,7 @@ import org.jspecify.annotations.Nullable;
  * serves connections that have few calls, and calls that another node has already admitted. Forwarded commands of doors
  * have a second one.
  *
- * <p>Responses count for their connection, from before they are encoded until they have left. Watches and backups limit
- * their responses themselves.
+ * <p>Responses count for their connection, from before they are encoded until they have left.
  */
 final class CallMemory implements ServerInterceptor {
     /** The objects of gRPC, the router and the proposer for one call. */
@@ -119,9 +118,7 @@ final class CallMemory implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        ClientConnectionMemory connection = Objects.requireNonNullElseGet(
-                call.getAttributes().get(ClientConnectionMemory.KEY),
-                () -> new ClientConnectionMemory(ConnectionBuffers.unlimited()));
+        ClientConnectionMemory connection = ClientConnectionMemory.of(call.getAttributes());
         CountedCall<Q, A> counted =
                 new CountedCall<>(call, accountOf(call.getMethodDescriptor(), headers, connection), connection);
         if (counted.ofCall.isFull()) {
@@ -260,7 +257,9 @@ final class CallMemory implements ServerInterceptor {
                 return;
             }
             setRequestBytes(0);
-            int bytes = type == MethodType.SERVER_STREAMING ? 0 : ((MessageLite) message).getSerializedSize();
+            int bytes = message instanceof EncodedEvents events
+                    ? events.bytes().length
+                    : ((MessageLite) message).getSerializedSize();
             if (type == MethodType.UNARY && !hasEnded) {
                 // gRPC keeps the encoded bytes, so only their number is counted.
                 response = connection.answers().offer(bytes, bytes);

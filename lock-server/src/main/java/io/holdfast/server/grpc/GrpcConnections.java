@@ -4,6 +4,7 @@ import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
 import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.OutputTurns;
 import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.net.PortCounts;
 import io.netty.channel.Channel;
@@ -25,8 +26,12 @@ final class GrpcConnections extends ServerTransportFilter {
     /** Runs a task on the thread of a connection, after that has looked at its sockets. */
     static final Attributes.Key<Executor> NEXT_TURN = Attributes.Key.create("holdfast-next-turn");
 
+    /** They are encoded already, and one write sends those for the same connection. */
+    private static final int EVENT_MESSAGES_PER_PASS = 64;
+
     private final ConnectionBuffers answers;
     private final PortCounts counts;
+    private final OutputTurns turns = new OutputTurns(EVENT_MESSAGES_PER_PASS);
     private final Map<Ends, Attributes> accepted = new ConcurrentHashMap<>();
 
     private record Ends(
@@ -45,7 +50,9 @@ final class GrpcConnections extends ServerTransportFilter {
                 Channel client = (Channel) connection;
                 Ends ends = new Ends(client.localAddress(), client.remoteAddress());
                 Attributes attributes = Attributes.newBuilder()
-                        .set(ClientConnectionMemory.KEY, new ClientConnectionMemory(counts.account(client, answers)))
+                        .set(
+                                ClientConnectionMemory.KEY,
+                                new ClientConnectionMemory(counts.account(client, answers), turns.on(client)))
                         .set(NEXT_TURN, task -> {
                             var unused = client.eventLoop().schedule(task, 0, TimeUnit.NANOSECONDS);
                         })

@@ -445,7 +445,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         if (route.rpc() == WatchServiceGrpc.getWatchMethod()) {
             Optional.ofNullable(headers.get(HttpEventStream.LAST_EVENT_ID))
                     .ifPresent(id -> HttpEventStream.resume(message, id));
-            return new HttpEventStream(this, client, method, (WatchRequest) message.build(), site.latestEvents());
+            return new HttpEventStream(this, client, method, (WatchRequest) message.build(), site.eventTexts());
         }
         if (route.rpc() == ClusterServiceGrpc.getBackupMethod()) {
             return new BackupDownload(this, client, method);

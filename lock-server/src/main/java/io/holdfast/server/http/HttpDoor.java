@@ -2,6 +2,7 @@ package io.holdfast.server.http;
 
 import io.grpc.ServerServiceDefinition;
 import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.OutputTurns;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.metrics.StatusPages;
@@ -41,7 +42,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** The HTTP server of a node. Nothing blocks its threads, and a request that waits for a lock needs none. */
@@ -128,7 +128,8 @@ public final class HttpDoor implements AutoCloseable {
                         MAX_LARGE_REQUESTS * (long) options.maxRequestBytes(),
                         Math.max(MAX_BUFFER_BYTES, 2L * options.maxRequestBytes())),
                 new AtomicLong(),
-                new AtomicReference<>());
+                new EventTexts(),
+                new OutputTurns(4));
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(threads)
                 .channelFactory(() -> new LimitedServerChannel(
@@ -159,7 +160,8 @@ public final class HttpDoor implements AutoCloseable {
     private static void addHandlers(Channel client, HttpSite site, Options options, ConnectionBuffers unsent) {
         HttpConnection connection = new HttpConnection(site, options.requestTimeout());
         ConnectionBuffers.Account answers = connection.counts().account(client, unsent);
-        client.attr(HttpConnection.MEMORY).set(new ClientConnectionMemory(answers));
+        client.attr(HttpConnection.MEMORY)
+                .set(new ClientConnectionMemory(answers, site.turns().on(client)));
         ChannelPipeline handlers = client.pipeline();
         site.security()
                 .certificates()

@@ -2,16 +2,12 @@ package io.holdfast.server.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.ServerMethodDefinition;
 import io.holdfast.core.model.Bounds.Violation;
 import io.holdfast.server.access.EncodedEvents;
 import io.holdfast.server.error.ApiException;
-import io.holdfast.v1.WatchEvent;
 import io.holdfast.v1.WatchRequest;
-import io.holdfast.v1.WatchResponse;
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
@@ -20,10 +16,8 @@ import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /** Sends the events of a watch as server-sent events, until the client closes the connection. */
 final class HttpEventStream extends ApiExchange {
@@ -31,32 +25,18 @@ final class HttpEventStream extends ApiExchange {
 
     private static final Pattern EVENT_ID = Pattern.compile("(\\d{1,18})(?:\\.(\\d{1,9}))?");
 
-    private final AtomicReference<@Nullable Converted> latest;
+    private final EventTexts texts;
     private final WatchRequest request;
     private boolean hasBegun;
 
-    /**
-     * A message of a watch, and its events as text. Watches with the same filter get the same message, one after the
-     * other.
-     *
-     * @param message the encoded message, which is compared by its identity
-     */
-    @SuppressWarnings("ArrayRecordComponent")
-    record Converted(byte[] message, ByteBuf text) {}
-
-    /**
-     * Creates a stream.
-     *
-     * @param latest the latest message that any stream of this port has sent
-     */
     HttpEventStream(
             HttpConnection connection,
             Channel client,
             ServerMethodDefinition<?, ?> method,
             WatchRequest request,
-            AtomicReference<@Nullable Converted> latest) {
+            EventTexts texts) {
         super(connection, client, method);
-        this.latest = latest;
+        this.texts = texts;
         this.request = request;
     }
 
@@ -93,47 +73,13 @@ final class HttpEventStream extends ApiExchange {
                 // The first message only says that the previous entry is complete. With that id, a client that resumes
                 // again would receive the first events of this entry twice.
                 StringBuilder text = new StringBuilder();
-                appendProgress(
+                EventTexts.appendProgress(
                         text, request.getFromIndex() + "." + (request.getFromNumber() - 1), request.getFromIndex() - 1);
                 connection.send(Unpooled.copiedBuffer(text, UTF_8));
                 return;
             }
         }
-        byte[] message = ((EncodedEvents) response).bytes();
-        Converted converted = latest.get();
-        if (converted == null || converted.message() != message) {
-            converted =
-                    new Converted(message, Unpooled.unreleasableBuffer(Unpooled.copiedBuffer(text(message), UTF_8)));
-            latest.set(converted);
-        }
-        connection.send(converted.text().duplicate());
-    }
-
-    private static CharSequence text(byte[] encoded) {
-        WatchResponse message;
-        try {
-            message = WatchResponse.parseFrom(encoded);
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("this node has encoded the message itself", e);
-        }
-        StringBuilder text = new StringBuilder();
-        for (WatchEvent event : message.getEventsList()) {
-            text.append("id: ").append(event.getLogIndex()).append('.').append(event.getNumber());
-            String type = event.getKind().name().startsWith("SESSION_") ? "session" : "lock";
-            append(text, type, MessageJson.write(event));
-        }
-        if (message.getEventsCount() == 0) {
-            appendProgress(text, Long.toString(message.getCompleteTo()), message.getCompleteTo());
-        }
-        return text;
-    }
-
-    private static void appendProgress(StringBuilder text, String id, long completeTo) {
-        append(text.append("id: ").append(id), "progress", "{\"completeTo\":\"" + completeTo + "\"}");
-    }
-
-    private static void append(StringBuilder text, String type, String data) {
-        text.append("\nevent: ").append(type).append("\ndata: ").append(data).append("\n\n");
+        connection.send(Unpooled.wrappedBuffer(texts.of(((EncodedEvents) response).bytes())));
     }
 
     @Override
@@ -144,7 +90,7 @@ final class HttpEventStream extends ApiExchange {
         }
         error.ifPresent(problem -> {
             StringBuilder text = new StringBuilder();
-            append(text, "error", problem.json());
+            EventTexts.append(text, "error", problem.json());
             connection.send(Unpooled.copiedBuffer(text.substring(1), UTF_8));
         });
         connection.finish();

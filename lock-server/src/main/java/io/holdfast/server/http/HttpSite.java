@@ -2,16 +2,15 @@ package io.holdfast.server.http;
 
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.holdfast.door.OutputTurns;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.metrics.StatusPages;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The objects that all connections of an HTTP port share.
@@ -24,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param largeBodyParser parses large request bodies one after the other, so that they occupy at most one core
  * @param maxHeldBytes maximum size of all requests that are not answered yet
  * @param heldBytes their present size
- * @param latestEvents the latest events that a client has received
+ * @param eventTexts converts the messages of watches
+ * @param turns lets the watches take turns
  */
 record HttpSite(
         Map<String, ServerMethodDefinition<?, ?>> methods,
@@ -35,7 +35,8 @@ record HttpSite(
         Executor largeBodyParser,
         long maxHeldBytes,
         AtomicLong heldBytes,
-        AtomicReference<HttpEventStream.@Nullable Converted> latestEvents) {
+        EventTexts eventTexts,
+        OutputTurns turns) {
     static Map<String, ServerMethodDefinition<?, ?>> methods(List<ServerServiceDefinition> services) {
         return services.stream()
                 .flatMap(service -> service.getMethods().stream())

@@ -32,6 +32,9 @@ public final class ForwardConnections {
 
     static final int MAX_CONNECTIONS = 256;
 
+    /** So many calls are sent and read in a few milliseconds. */
+    static final int BUSY_CALLS = 64;
+
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
     /** gRPC itself waits for a second after a failure, and then longer and longer. */
@@ -64,6 +67,11 @@ public final class ForwardConnections {
     /** {@return the channel for the few requests of this node itself} */
     Channel first() {
         return connections.getFirst().channel();
+    }
+
+    /** {@return whether a further call could have to wait behind many others} */
+    boolean isBusy() {
+        return connections.getFirst().places.get() >= BUSY_CALLS;
     }
 
     /**

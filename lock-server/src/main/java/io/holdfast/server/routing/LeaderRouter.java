@@ -267,6 +267,7 @@ public final class LeaderRouter {
                 leader.get(),
                 call.method,
                 call.request,
+                call.context == OWN_REQUEST ? "own" : call.method.getFullMethodName(),
                 !wait.isZero(),
                 call.timeLeft(peers.timeout().plus(wait)),
                 onBehalf);
@@ -331,7 +332,7 @@ public final class LeaderRouter {
         final boolean isForwarded = PeerForwarder.isForwarded();
         final long arrivedNanos = System.nanoTime();
         private final StreamObserver<A> out;
-        private final Context context = Context.current();
+        final Context context = Context.current();
         private final AtomicBoolean isAnswered = new AtomicBoolean();
 
         Call(MethodDescriptor<Q, A> method, Q request, Operation<A> operation, StreamObserver<A> out) {

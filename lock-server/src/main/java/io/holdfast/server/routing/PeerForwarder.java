@@ -29,6 +29,7 @@ import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.netty.channel.EventLoopGroup;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,6 +40,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Forwards requests to other nodes and returns their responses. Thread safe. */
@@ -157,6 +160,7 @@ public final class PeerForwarder implements AutoCloseable {
     /**
      * Forwards a request.
      *
+     * @param kind requests of one kind do not wait behind many of another kind
      * @param canWait whether the request can wait for a lock
      * @param options name the client of the request, see {@link io.holdfast.server.access.AccessControl#confirm}
      * @return the response; or a failure: the error of the other node, {@link ErrorReason#NO_LEADER} if the request was
@@ -166,11 +170,12 @@ public final class PeerForwarder implements AutoCloseable {
             Cluster.Member member,
             MethodDescriptor<Q, A> method,
             Q request,
+            String kind,
             boolean canWait,
             Duration timeLeft,
             CallOptions options) {
         Peer peer = peer(member);
-        ForwardConnections.Connection connection = peer.connections.enter(canWait);
+        ForwardConnections.Connection connection = peer.connectionsFor(kind).enter(canWait);
         Forwarded<A> forwarded = new Forwarded<>(member);
         ClientCall<Q, A> call =
                 newCall(member, connection.channel(), method, timeLeft, options.withStreamTracerFactory(forwarded));
@@ -254,13 +259,14 @@ public final class PeerForwarder implements AutoCloseable {
     private Peer peer(Cluster.Member member) {
         return peers.computeIfAbsent(
                 member.endpoint(),
-                endpoint -> new Peer(new ForwardConnections(endpoint, ioThreads, security, maxCallsPerConnection)));
+                endpoint ->
+                        new Peer(() -> new ForwardConnections(endpoint, ioThreads, security, maxCallsPerConnection)));
     }
 
     @Override
     public void close() {
         List<ManagedChannel> channels = peers.values().stream()
-                .flatMap(peer -> peer.connections.shutDown().stream())
+                .flatMap(peer -> peer.shutDown().stream())
                 .toList();
         long deadline = System.nanoTime() + CLOSE_NANOS;
         // gRPC logs errors if its threads end while it still resolves the name of a node.
@@ -278,10 +284,33 @@ public final class PeerForwarder implements AutoCloseable {
     private static final class Peer {
         final ForwardConnections connections;
         final Set<ClientCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
+        private final Supplier<ForwardConnections> open;
         private final AtomicInteger cancellations = new AtomicInteger();
 
-        Peer(ForwardConnections connections) {
-            this.connections = connections;
+        // This object's lock guards the two.
+        private final Map<String, ForwardConnections> byKind = new HashMap<>();
+        private boolean isShutDown;
+
+        Peer(Supplier<ForwardConnections> open) {
+            this.open = open;
+            this.connections = open.get();
+        }
+
+        /** A connection sends its calls in their order, so a renewal must not share it with a flood (invariant I8). */
+        ForwardConnections connectionsFor(String kind) {
+            if (!connections.isBusy()) {
+                return connections;
+            }
+            synchronized (this) {
+                return isShutDown ? connections : byKind.computeIfAbsent(kind, it -> open.get());
+            }
+        }
+
+        synchronized List<ManagedChannel> shutDown() {
+            isShutDown = true;
+            return Stream.concat(Stream.of(connections), byKind.values().stream())
+                    .flatMap(it -> it.shutDown().stream())
+                    .toList();
         }
 
         void start(ClientCall<?, ?> call, Runnable start) {

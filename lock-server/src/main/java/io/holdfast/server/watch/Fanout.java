@@ -5,6 +5,7 @@ import io.holdfast.server.watch.WatcherGroups.Group;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -32,19 +33,19 @@ final class Fanout {
     /** Watchers that did not accept their last message. */
     private final Set<Watcher> behind = new LinkedHashSet<>();
 
+    /** Those of them for which their port had no memory. */
+    private final SequencedSet<Watcher> postponed = new LinkedHashSet<>();
+
     // All events before this sequence are distributed. They are complete up to the log index.
     private long seen;
     private long completeTo;
     private int restarts;
-
-    private final SendWindow window;
 
     Fanout(EventBuffer buffer, EventEncoder encoder, LongSupplier nanoTime) {
         this.buffer = buffer;
         this.encoder = encoder;
         this.messages = new WatchMessages(buffer, encoder);
         this.nanoTime = nanoTime;
-        this.window = new SendWindow(nanoTime);
         goTo(buffer.extent());
     }
 
@@ -105,24 +106,22 @@ final class Fanout {
 
     /** Continues a watcher that accepts messages again. */
     void ready(Watcher watcher) {
-        window.drained(watcher);
-        if (behind.contains(watcher)) {
+        if (behind.contains(watcher) && !postponed.contains(watcher)) {
             pump(watcher);
         }
-        sendPostponed();
-    }
-
-    /** Continues postponed watchers while there is room. */
-    private void sendPostponed() {
-        for (Watcher next = window.next(); next != null; next = window.next()) {
+        while (!postponed.isEmpty()) {
+            Watcher next = postponed.removeFirst();
             pump(next);
+            if (postponed.contains(next)) {
+                return; // the memory that the connection has freed is used again
+            }
         }
     }
 
     /** Removes a watcher. */
     void leave(Watcher watcher) {
         watcher.isOver = true;
-        window.forget(watcher);
+        postponed.remove(watcher);
         all.remove(watcher);
         notStarted.remove(watcher);
         behind.remove(watcher);
@@ -196,10 +195,10 @@ final class Fanout {
     private void pump(Watcher watcher) {
         Group group = watcher.group;
         while (group != null && !watcher.isOver && watcher.cursor < seen) {
-            int room = window.room();
+            int room = watcher.output.room();
             if (room == 0) {
                 behind.add(watcher);
-                window.postpone(watcher);
+                postponed.add(watcher);
                 return;
             }
             WatchMessages.Message message = messages.next(group, watcher.cursor, room, watcher.output.showsIds());
@@ -225,12 +224,8 @@ final class Fanout {
 
     private void send(Watcher watcher, byte[] message) {
         try {
-            window.drained(watcher); // it is ready, so the last message has been sent
             watcher.output.send(message);
             watcher.sentAtNanos = nanoTime.getAsLong();
-            if (!watcher.output.isReady()) {
-                window.waits(watcher, message.length);
-            }
         } catch (RuntimeException e) {
             LOG.debug("A watcher has disconnected", e);
             leave(watcher);
@@ -239,7 +234,9 @@ final class Fanout {
 
     /** Ends watches that are too far behind, and tells idle watchers how far they are up to date. */
     void checkAll() {
-        sendPostponed();
+        for (int left = postponed.size(); left > 0 && !postponed.isEmpty(); left--) {
+            pump(postponed.removeFirst()); // answers and closed connections free memory too
+        }
         long first = buffer.extent().first();
         for (Watcher watcher : List.copyOf(behind)) {
             if (watcher.cursor < first) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * thread of the hub.
  */
 final class WatchMessages {
-    private static final int READ_EVENTS = 512;
+    private static final int READ_EVENTS = 128;
     private static final int MAX_SHARED = 256;
     private static final long NO_ROUND = -1;
 

@@ -8,6 +8,9 @@ public interface WatchOutput {
     /** {@return whether it accepts a message now; if not, it calls {@link WatchHub.Watch#ready} when it does} */
     boolean isReady();
 
+    /** {@return the size of the next message with several events; 0 while the port has no memory for it} */
+    int room();
+
     /**
      * Sends a message.
      *

@@ -19,9 +19,6 @@ final class Watcher {
     /** Time of the last message, by the monotonic clock. */
     long sentAtNanos;
 
-    /** Size of the last message while it waits in the connection. */
-    int waitingBytes;
-
     boolean isOver;
 
     /**

@@ -16,6 +16,7 @@ import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.server.RedisDoor;
 import io.holdfast.redis.value.RedisReply;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.ErrorReason;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,6 +72,19 @@ class OrderedCommandsTest {
         assertThat(first).as("this node has not applied it yet").isNotDone();
         path.catchUp();
         assertThat(first).isCompletedWithValue(new RedisReply.Int(1));
+    }
+
+    /** A node that applies nothing sends no events, so it must not confirm the sessions of its clients. */
+    @Test
+    void a_command_of_the_door_is_answered_when_this_node_has_applied_it() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        CompletableFuture<Bytes> reply = path.submit(LeaderRouter.OWN_REQUEST, false);
+
+        path.next().answer();
+
+        assertThat(reply).isNotDone();
+        path.catchUp();
+        assertThat(reply).isCompleted();
     }
 
     /** A thread that adds a listener while the future completes can run all its listeners, out of log order. */

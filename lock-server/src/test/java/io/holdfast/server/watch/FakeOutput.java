@@ -1,5 +1,6 @@
 package io.holdfast.server.watch;
 
+import io.holdfast.door.ConnectionBuffers;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +17,20 @@ final class FakeOutput implements WatchOutput {
     Optional<WatchEnd> end = Optional.empty();
     int room = Integer.MAX_VALUE;
     Runnable afterSend = () -> {};
+    ConnectionBuffers.Account connection = ConnectionBuffers.unlimited();
+    private int waitingBytes;
+
+    /** Lets the last message leave, and accepts all further ones. */
+    void read() {
+        connection.add(-waitingBytes);
+        waitingBytes = 0;
+        room = Integer.MAX_VALUE;
+    }
+
+    @Override
+    public int room() {
+        return connection.roomForEvents();
+    }
 
     @Override
     public boolean showsIds() {
@@ -35,6 +50,8 @@ final class FakeOutput implements WatchOutput {
         room--;
         messages.add(message);
         afterSend.run();
+        waitingBytes = isReady() ? 0 : message.length;
+        connection.add(waitingBytes);
     }
 
     @Override

@@ -1,11 +1,14 @@
 package io.holdfast.server.watch;
 
+import static io.holdfast.door.ConnectionBuffers.LARGE_EVENTS_BYTES;
+import static io.holdfast.door.ConnectionBuffers.SMALL_EVENTS_BYTES;
 import static io.holdfast.server.watch.HubBench.ended;
 import static io.holdfast.server.watch.HubBench.opened;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Event;
 import io.holdfast.core.model.LockName;
+import io.holdfast.door.ConnectionBuffers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -204,38 +207,43 @@ class WatchHubTest {
         large.apply(2, many);
 
         assertThat(watcher.events()).hasSize(2_001).doesNotHaveDuplicates();
-        assertThat(watcher.messages).allSatisfy(it -> assertThat(it.length).isLessThan(SendWindow.LARGE_BYTES + 64));
+        assertThat(watcher.messages).allSatisfy(it -> assertThat(it.length).isLessThan(LARGE_EVENTS_BYTES + 64));
         assertThat(watcher.messages.get(1)).asString().startsWith("[1]");
         assertThat(watcher.completeTo()).isEqualTo(2);
     }
 
     @Test
-    void when_large_messages_use_the_whole_budget_other_watchers_wait_and_then_get_small_messages() {
+    void the_unread_events_of_one_connection_stop_at_half_of_the_memory_and_others_get_small_messages() {
         HubBench large = new HubBench(4_096, 4_096);
+        ConnectionBuffers port = new ConnectionBuffers(4 << 20);
+        ConnectionBuffers.Account crowd = port.open(() -> {});
         List<WatchHub.Watch> watches = new ArrayList<>();
         List<FakeOutput> stuck = new ArrayList<>();
         for (int i = 0; i < 2_100; i++) {
             FakeOutput outlet = new FakeOutput();
             outlet.room = 2; // the greeting, and one more
+            outlet.connection = crowd;
             stuck.add(outlet);
             watches.add(large.open(new EventFilter.OfPrefix("a"), Optional.empty(), outlet));
         }
         FakeOutput quick = large.prefix("a");
+        quick.connection = port.open(() -> {});
         Event[] many = new Event[200];
         java.util.Arrays.fill(many, ended("a".repeat(500)));
         large.apply(1, many);
-        assertThat(stuck.getFirst().messages.getLast().length).isGreaterThan(SendWindow.SMALL_BYTES + 64);
-        assertThat(quick.events()).isEmpty();
-
-        large.pass(Duration.ofSeconds(1));
+        assertThat(stuck.getFirst().messages.getLast().length).isGreaterThan(SMALL_EVENTS_BYTES + 64);
+        assertThat(stuck.getLast().events()).isEmpty();
+        assertThat(port.bytes()).isBetween(2L << 20, (2L << 20) + SMALL_EVENTS_BYTES + 64);
         assertThat(quick.events()).hasSize(200);
-        assertThat(quick.messages).allSatisfy(it -> assertThat(it.length).isLessThan(SendWindow.SMALL_BYTES + 64));
+        assertThat(quick.messages).allSatisfy(it -> assertThat(it.length).isLessThan(SMALL_EVENTS_BYTES + 64));
 
-        watches.forEach(WatchHub.Watch::ready); // the transport has sent what waited
+        stuck.forEach(FakeOutput::read);
+        watches.getFirst().ready();
         large.settle();
+        assertThat(stuck.getLast().events()).hasSize(200);
         large.apply(2, many);
         assertThat(quick.events()).hasSize(400);
-        assertThat(quick.messages).anySatisfy(it -> assertThat(it.length).isGreaterThan(SendWindow.SMALL_BYTES + 64));
+        assertThat(quick.messages).anySatisfy(it -> assertThat(it.length).isGreaterThan(SMALL_EVENTS_BYTES + 64));
     }
 
     @Test

@@ -196,7 +196,8 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
                 hasSentHeaders = true;
             }
             ByteBuf data = stream.alloc().buffer(PREFIX_BYTES + response.size());
-            data.writeByte(0).writeInt(response.size()).writeBytes(response.toByteArray());
+            data.writeByte(0).writeInt(response.size());
+            response.asReadOnlyByteBufferList().forEach(data::writeBytes);
             int bytes = EtcdCall.MESSAGE_BYTES + response.size();
             connection.limits().add(bytes);
             var unused = stream.write(new DefaultHttp2DataFrame(data))

@@ -38,6 +38,8 @@ final class KeyWatches {
 
     private static final KeyRange ALL_KEYS = KeyRange.prefix("");
 
+    final EventBytes eventBytes = new EventBytes();
+
     private final DoorContext node;
     private final ScheduledExecutorService thread;
     private final AtomicInteger open = new AtomicInteger();

@@ -1,11 +1,11 @@
 package io.holdfast.etcd.server;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.EmptyRequest;
 import io.holdfast.etcd.v1.EtcdCommand;
-import io.holdfast.etcd.v1.KeyEvent;
 import io.holdfast.etcd.v1.RevisionsRecord;
 import io.holdfast.etcd.v1.WatchCreateRequest;
 import io.holdfast.etcd.v1.WatchRequest;
@@ -138,7 +138,8 @@ final class WatchStream implements EtcdCall.Handler {
     }
 
     private void start(long id, KeyRange range, long from, WatchCreateRequest request) {
-        View view = new View(
+        EventBytes shared = call.connection().watches().eventBytes;
+        EventBytes.View view = new EventBytes.View(
                 !request.getFiltersList().contains(WatchCreateRequest.Filter.NOPUT),
                 !request.getFiltersList().contains(WatchCreateRequest.Filter.NODELETE),
                 request.getPrevKv());
@@ -148,7 +149,7 @@ final class WatchStream implements EtcdCall.Handler {
                         call,
                         range,
                         from,
-                        (revision, events) -> sendEvents(id, range, revision, view.of(events)),
+                        (revision, events) -> sendEvents(id, range, revision, shared.of(events, view)),
                         oldest -> cancel(id, compacted(oldest))));
         if (request.getProgressNotify()) {
             reporting.add(id);
@@ -159,21 +160,17 @@ final class WatchStream implements EtcdCall.Handler {
         }
     }
 
-    /** What a watch shows of the events. */
-    private record View(boolean hasPuts, boolean hasDeletes, boolean hasPrevious) {
-        List<KeyEvent> of(List<KeyEvent> events) {
-            return events.stream()
-                    .filter(it -> it.getType() == KeyEvent.Type.PUT ? hasPuts : hasDeletes)
-                    .map(it -> hasPrevious ? it : it.toBuilder().clearPrevKv().build())
-                    .toList();
-        }
-    }
-
-    private void sendEvents(long id, KeyRange range, long revision, List<KeyEvent> events) {
+    private void sendEvents(long id, KeyRange range, long revision, ByteString events) {
         if (!call.checkRead(range)) {
             cancel(id, WatchResponse.newBuilder().setCancelReason(DENIED));
         } else if (!events.isEmpty()) {
-            send(revision, WatchResponse.newBuilder().setWatchId(id).addAllEvents(events));
+            call.send(
+                    revision,
+                    WatchResponse.newBuilder()
+                            .setWatchId(id)
+                            .build()
+                            .toByteString()
+                            .concat(events));
         }
     }
 

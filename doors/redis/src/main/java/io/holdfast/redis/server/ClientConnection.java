@@ -98,6 +98,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
     private final Deque<List<String>> inbox = new ArrayDeque<>();
 
     private final ReplyQueue replies;
+    private final PushQueue pushes;
     private final ConnectionLimits limits;
 
     private final ClientTransaction transaction;
@@ -125,7 +126,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
             int maxRequestBytes, CommandSubmitter commands, Subscriptions subscriptions, ConnectionLimits limits) {
         this.limits = limits;
         this.replies = new ReplyQueue(limits);
-
+        this.pushes = new PushQueue(subscriptions.turns, this::advance);
         this.commands = commands;
         this.subscriptions = subscriptions;
         this.transaction = new ClientTransaction(this, replies, limits, maxRequestBytes);
@@ -158,6 +159,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ignored) {
+        pushes.sendSome(); // a client expects earlier messages before the replies to these commands
         advance();
     }
 
@@ -249,29 +251,25 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
 
     /** Like {@link #push(RedisReply, Supplier)}, for a message whose text other connections receive too. */
     void push(RedisReply message, SharedBytes text, Supplier<Delivery> delivery) {
-        Counted<Push> counted = limits.buffers().hold(new Push(message, delivery), PUSH_BYTES, text);
-        if (counted.get().isPresent()) {
-            context().executor().execute(() -> counted.take().ifPresent(this::send));
-        }
+        pushes.add(
+                limits.buffers().hold(() -> send(message, delivery), PUSH_BYTES, text),
+                context().executor());
     }
 
-    private record Push(RedisReply message, Supplier<Delivery> delivery) {}
-
-    private void send(Push push) {
+    private void send(RedisReply message, Supplier<Delivery> delivery) {
         boolean isReading = context().channel().isWritable() && replies.size() <= 2 * ReplyQueue.MAX_PENDING;
-        Delivery decision = commands.isAuthenticated() ? push.delivery.get() : Delivery.CLOSE;
+        Delivery decision = commands.isAuthenticated() ? delivery.get() : Delivery.CLOSE;
         if (decision == Delivery.CLOSE || (decision == Delivery.SEND && !isReading)) {
             close();
         } else if (decision == Delivery.SEND && !closing) {
-            replies.push(push.message);
+            replies.push(message);
             if (replies.isWorthSending()) {
                 sendReplies();
             }
-            advanceLater();
         }
     }
 
-    /** Advances after the replies and messages that are already on their way, so that one write sends all of them. */
+    /** Advances after the replies that are already on their way, so that one write sends all of them. */
     private void advanceLater() {
         if (!isAdvanceDue) {
             isAdvanceDue = true;

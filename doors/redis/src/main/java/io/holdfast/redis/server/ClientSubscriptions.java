@@ -133,15 +133,21 @@ final class ClientSubscriptions implements Subscriptions.Subscriber {
         bytes = 0;
     }
 
+    /** A client that has unsubscribed meanwhile would take the message for the reply to its next command. */
     @Override
     public void receive(String channel, String text, SharedBytes shared) {
-        connection.push(RedisReply.strings(List.of("message", channel, text)), shared, () -> delivery(channel, text));
+        connection.push(
+                RedisReply.strings(List.of("message", channel, text)),
+                shared,
+                () -> channels.contains(channel) ? delivery(channel, text) : Delivery.SKIP);
     }
 
     @Override
     public void receiveByPattern(String pattern, String channel, String text, SharedBytes shared) {
         connection.push(
-                RedisReply.strings(List.of("pmessage", pattern, channel, text)), shared, () -> delivery(channel, text));
+                RedisReply.strings(List.of("pmessage", pattern, channel, text)),
+                shared,
+                () -> patterns.contains(pattern) ? delivery(channel, text) : Delivery.SKIP);
     }
 
     @Override

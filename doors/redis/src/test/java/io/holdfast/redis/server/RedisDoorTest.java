@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -219,6 +220,27 @@ class RedisDoorTest {
         assertThat(subscriber.outboundMessages()).hasSize(2);
         assertThat(subscriber.isOpen()).isFalse();
         subscriber.releaseOutbound();
+    }
+
+    @Test
+    void no_message_follows_the_confirmation_of_unsubscribe() {
+        EmbeddedChannel subscriber = new EmbeddedChannel();
+        RedisConnections.addHandlers(
+                subscriber, 1 << 20, TestServer.unlimited(), new InMemoryCommands(subscriptions), subscriptions);
+        subscriber.writeInbound(Unpooled.copiedBuffer("SUBSCRIBE news\r\n", StandardCharsets.US_ASCII));
+        for (int i = 0; i < 200; i++) {
+            subscriptions.publish("news", "text");
+        }
+
+        subscriber.writeInbound(Unpooled.copiedBuffer("UNSUBSCRIBE\r\n", StandardCharsets.US_ASCII));
+        subscriber.runPendingTasks();
+
+        assertThat(subscriber.outboundMessages().stream()
+                        .map(it -> ((ByteBuf) it).toString(StandardCharsets.US_ASCII))
+                        .collect(Collectors.joining()))
+                .contains("text")
+                .endsWith("unsubscribe\r\n$4\r\nnews\r\n:0\r\n");
+        subscriber.finishAndReleaseAll();
     }
 
     @Test

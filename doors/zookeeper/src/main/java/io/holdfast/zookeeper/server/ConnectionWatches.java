@@ -158,7 +158,11 @@ final class ConnectionWatches {
     }
 
     private void send(ZnodeEvent event) {
-        output.send(FrameOutput.notification(event));
+        send(FrameOutput.notification(event));
+    }
+
+    void send(String notification) {
+        output.send(notification);
     }
 
     void send(FrameSelection notifications, SharedBytes all) {

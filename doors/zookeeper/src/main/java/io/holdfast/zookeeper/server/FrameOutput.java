@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.door.ConnectionLimits;
+import io.holdfast.door.OutputTurns;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
@@ -49,6 +50,7 @@ final class FrameOutput {
     private int sentBytes;
 
     private boolean isFlushScheduled;
+    private boolean hasTurn;
     private boolean isEnded;
     private long renewedNanos;
     private long timeoutNanos = Long.MAX_VALUE;
@@ -109,22 +111,26 @@ final class FrameOutput {
     }
 
     void send(String frame) {
-        add(limits.buffers()
-                .hold(new FrameSelection(List.of(frame), 1), FrameSelection.OVERHEAD_BYTES + frame.length()));
+        if (add(limits.buffers()
+                .hold(new FrameSelection(List.of(frame), 1), FrameSelection.OVERHEAD_BYTES + frame.length()))) {
+            flushLater();
+        }
     }
 
     /** Sends frames that other connections send too. */
     void send(FrameSelection selection, SharedBytes all) {
-        add(limits.buffers().hold(selection, FrameSelection.OVERHEAD_BYTES, all));
+        if (add(limits.buffers().hold(selection, FrameSelection.OVERHEAD_BYTES, all))) {
+            flushInTurns();
+        }
     }
 
-    private synchronized void add(Counted<FrameSelection> counted) {
+    /** {@return whether the frames will be sent} */
+    private synchronized boolean add(Counted<FrameSelection> counted) {
         if (isEnded || counted.get().isEmpty()) {
             counted.free();
-        } else {
-            frames.add(counted);
-            flushLater();
+            return false;
         }
+        return frames.add(counted);
     }
 
     /** Closes the connection after the frames that can be sent now. Later frames are dropped. */
@@ -170,13 +176,7 @@ final class FrameOutput {
     synchronized void flushLater() {
         if (!isFlushScheduled) {
             isFlushScheduled = true;
-            later(() -> {
-                if (hasBacklog) {
-                    turns.add(this::flush);
-                } else {
-                    flush();
-                }
-            });
+            later(this::flush);
         }
     }
 
@@ -184,12 +184,38 @@ final class FrameOutput {
         synchronized (this) {
             isFlushScheduled = false;
         }
-        if (channel.isWritable()) {
-            hasBacklog = writeChunk();
-            if (hasBacklog) {
-                flushLater();
-            }
+        if (hasBacklog || writeIfWritable()) {
+            flushInTurns();
         }
+    }
+
+    private void flushInTurns() {
+        if (claimTurn()) {
+            turns.add(channel.eventLoop(), this::takeTurn);
+        }
+    }
+
+    /** {@return whether it had no turn yet} */
+    private synchronized boolean claimTurn() {
+        boolean isNew = !hasTurn;
+        hasTurn = true;
+        return isNew;
+    }
+
+    private boolean takeTurn() {
+        synchronized (this) {
+            hasTurn = false;
+        }
+        return writeIfWritable() && claimTurn();
+    }
+
+    /** {@return whether more can be sent now} */
+    private boolean writeIfWritable() {
+        if (!channel.isWritable()) {
+            return false;
+        }
+        hasBacklog = writeChunk();
+        return hasBacklog;
     }
 
     /** {@return whether more can be sent} */

@@ -4,6 +4,7 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.OpenDoor;
+import io.holdfast.door.OutputTurns;
 import io.holdfast.zookeeper.tree.SessionChange;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import io.netty.channel.Channel;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -40,7 +40,7 @@ final class KeeperConnections implements OpenDoor {
     final LongSupplier nanoTime;
 
     private final Set<FrameOutput> open = ConcurrentHashMap.newKeySet();
-    private final Map<Executor, OutputTurns> turnsByThread = new ConcurrentHashMap<>();
+    private final OutputTurns turns = new OutputTurns(4);
 
     /** The connections that have asked for a session, by its id. The lists never change. */
     private final Map<Long, List<KeeperConnection>> bySession = new ConcurrentHashMap<>();
@@ -55,7 +55,6 @@ final class KeeperConnections implements OpenDoor {
     @Override
     public void serve(Channel channel, DoorClient client) {
         client.replyInLogOrder();
-        OutputTurns turns = turnsByThread.computeIfAbsent(channel.eventLoop(), OutputTurns::new);
         FrameOutput output = new FrameOutput(channel, client.limits(), turns, nanoTime);
         open.add(output);
         var unused = channel.closeFuture().addListener(closed -> open.remove(output));

@@ -307,6 +307,7 @@ final class SessionRequests {
     }
 
     private void answer(Pending pending, TreeReply reply) {
+        door.watches.settle(watches);
         int error = reply.error();
         String body = reply.body();
         switch (pending.request) {

@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
  *
  * <p>It sends the notifications of many events in slices. A slice is encoded once, and each connection gets one
  * selection of it. So time and memory grow with slices × connections, not with events × connections (invariant I8).
+ * A slice also collects the events of the messages that already wait for the thread.
  */
 final class WatchTable {
     // The kinds of watches, as bits. The first two fire once.
@@ -37,6 +38,11 @@ final class WatchTable {
     // The current slice: its notifications, and for each watched path and each of the kinds, which of them match.
     private final List<String> slice = new ArrayList<>();
     private final Map<String, long[]> matches = new HashMap<>();
+
+    /** For each connection that got a reply during the slice, the notifications that came before the reply. */
+    private final Map<ConnectionWatches, Long> settled = new HashMap<>();
+
+    private boolean isSendPlanned;
 
     /** Records that a connection now has other kinds of watches on a path. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread writes
@@ -74,7 +80,31 @@ final class WatchTable {
                         CHILDREN | PERSISTENT);
             }
         }
-        sendSlice(Set.of());
+        if (!slice.isEmpty() && !isSendPlanned) {
+            isSendPlanned = true;
+            node.onMessageThread(() -> {
+                isSendPlanned = false;
+                sendSlice(Set.of());
+            });
+        }
+    }
+
+    /**
+     * Sends one connection its notifications of the slice. This must precede each reply, which can show the changes or
+     * set a watch that must not report them.
+     */
+    void settle(ConnectionWatches connection) {
+        if (slice.isEmpty()) {
+            return;
+        }
+        long selected = 0;
+        for (Map.Entry<String, long[]> match : matches.entrySet()) {
+            selected |= select(connection, match.getKey(), match.getValue());
+        }
+        settled.put(connection, -1L >>> (Long.SIZE - slice.size()));
+        for (; selected != 0; selected &= selected - 1) {
+            connection.send(slice.get(Long.numberOfTrailingZeros(selected)));
+        }
     }
 
     /** They get no notification for a lasting watch either, because their client would use up the other one. */
@@ -134,16 +164,19 @@ final class WatchTable {
                 .sum());
         slice.clear();
         matches.clear();
+        settled.clear();
         selections.forEach((connection, selected) -> connection.send(new FrameSelection(frames, selected), bytes));
     }
 
     /** {@return the notifications for the watches of a connection on one path} Removes those that fire once. */
-    private static long select(ConnectionWatches connection, String path, long[] byKind) {
+    private long select(ConnectionWatches connection, String path, long[] byKind) {
+        long unsettled = ~settled.getOrDefault(connection, 0L);
         long selected = 0;
         for (int i = 0; i < KINDS.length; i++) {
-            if (byKind[i] != 0 && connection.has(path, KINDS[i])) {
+            long matching = byKind[i] & unsettled;
+            if (matching != 0 && connection.has(path, KINDS[i])) {
                 boolean firesOnce = KINDS[i] == DATA || KINDS[i] == CHILDREN;
-                selected |= firesOnce ? Long.lowestOneBit(byKind[i]) : byKind[i];
+                selected |= firesOnce ? Long.lowestOneBit(matching) : matching;
                 if (firesOnce) {
                     connection.remove(path, KINDS[i]);
                 }

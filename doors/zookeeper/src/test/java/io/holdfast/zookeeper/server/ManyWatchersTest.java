@@ -70,6 +70,46 @@ class ManyWatchersTest {
     }
 
     @Test
+    void changes_that_wait_for_the_thread_share_a_slice() {
+        node.buffers = new ConnectionBuffers(1_000_000); // half of what a slice for each change needs
+        WireClient owner = WireClient.of(node);
+        owner.create(FOLDER, PERSISTENT);
+        List<WireClient> watchers = IntStream.range(0, 70)
+                .mapToObj(i -> watcher(AddWatchMode.PERSISTENT_RECURSIVE))
+                .toList();
+        setWritable(false);
+        for (int i = 0; i < NODES; i++) {
+            node.isStopped = i % 30 < 29;
+            owner.send(OpCode.create, WireClient.creation(path(i), EPHEMERAL));
+        }
+
+        setWritable(true);
+
+        assertThat(watchers).allSatisfy(it -> assertThat(it.takeEvents()).hasSize(NODES));
+    }
+
+    @Test
+    void a_reply_in_the_middle_of_a_slice_follows_earlier_notifications_and_its_watch_gets_only_later_ones() {
+        WireClient owner = WireClient.of(node);
+        owner.create(FOLDER, PERSISTENT);
+        WireClient early = watcher(AddWatchMode.PERSISTENT_RECURSIVE);
+        WireClient late = WireClient.of(node);
+        node.isStopped = true;
+        owner.send(OpCode.create, WireClient.creation(path(0), EPHEMERAL));
+        early.send(OpCode.getChildren, new GetChildrenRequest(FOLDER, false));
+        late.send(OpCode.addWatch, new AddWatchRequest(FOLDER, AddWatchMode.PERSISTENT_RECURSIVE.getMode()));
+        owner.send(OpCode.create, WireClient.creation(path(1), EPHEMERAL));
+
+        node.isStopped = false;
+
+        assertThat(early.receive()).isPresent();
+        assertThat(early.events).containsExactly("NodeCreated " + path(0));
+        assertThat(early.takeEvents()).containsExactly("NodeCreated " + path(0), "NodeCreated " + path(1));
+        assertThat(late.receive()).isPresent();
+        assertThat(late.takeEvents()).containsExactly("NodeCreated " + path(1));
+    }
+
+    @Test
     void each_kind_of_watch_gets_its_notifications_once_and_in_their_order() {
         WireClient owner = owner();
         WireClient overlapping = watcher(AddWatchMode.PERSISTENT_RECURSIVE);
