@@ -21,6 +21,7 @@ import io.holdfast.server.doors.DoorEndpoint;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.net.ClientConnectionMemory;
+import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import java.util.Map;
@@ -173,7 +174,8 @@ final class CallMemory implements ServerInterceptor {
             return usual;
         }
         if (method.getFullMethodName().startsWith(DoorEndpoint.SERVICE_PREFIX)) {
-            return doorReserve; // these commands can be renewals too
+            // The commands of clients can be renewals too.
+            return headers.containsKey(PeerForwarder.OWN_REQUEST) ? keeping : doorReserve;
         }
         boolean isModest = headers.containsKey(AccessControl.FORWARDED_BY)
                 || connection.requestBytes().get() < ordinary.maxBytes() / MODEST_DIVISOR;

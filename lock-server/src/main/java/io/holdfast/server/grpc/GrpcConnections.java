@@ -15,7 +15,6 @@ import java.net.SocketAddress;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * unsent responses, so this finds the channel of Netty by its addresses. Thread safe.
  */
 final class GrpcConnections extends ServerTransportFilter {
-    /** Runs a task on the thread of a connection, after that has looked at its sockets. */
+    /** Starts further calls of a connection, in turns with the other connections. */
     static final Attributes.Key<Executor> NEXT_TURN = Attributes.Key.create("holdfast-next-turn");
 
     /** They are encoded already, and one write sends those for the same connection. */
@@ -31,6 +30,7 @@ final class GrpcConnections extends ServerTransportFilter {
 
     private final ConnectionBuffers answers;
     private final PortCounts counts;
+    private final OutputTurns callTurns = new OutputTurns(4);
     private final OutputTurns turns = new OutputTurns(EVENT_MESSAGES_PER_PASS);
     private final Map<Ends, Attributes> accepted = new ConcurrentHashMap<>();
 
@@ -53,9 +53,7 @@ final class GrpcConnections extends ServerTransportFilter {
                         .set(
                                 ClientConnectionMemory.KEY,
                                 new ClientConnectionMemory(counts.account(client, answers), turns.on(client)))
-                        .set(NEXT_TURN, task -> {
-                            var unused = client.eventLoop().schedule(task, 0, TimeUnit.NANOSECONDS);
-                        })
+                        .set(NEXT_TURN, callTurns.on(client))
                         .build();
                 accepted.put(ends, attributes);
                 var unused = client.closeFuture().addListener(closed -> accepted.remove(ends, attributes));

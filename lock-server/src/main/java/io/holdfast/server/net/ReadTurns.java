@@ -10,7 +10,8 @@ import io.netty.channel.ChannelConfig;
  * Limits the bytes that one connection reads before the others of its thread have their turn (invariant I8).
  *
  * <p>Netty reads up to 1 MiB in a turn, which can be 10,000 requests. With hundreds of such connections, a renewal
- * would wait for many seconds. So the more connections are busy, the shorter are their turns.
+ * would wait for many seconds. So the more connections are busy, the shorter are their turns, and the fewer of them get a turn in
+ * the same pass. A connection that sends little is read in each pass.
  */
 final class ReadTurns extends AdaptiveRecvByteBufAllocator {
     /** The busy connections share this many bytes in one pass of their thread over its sockets. */
@@ -18,6 +19,9 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
 
     /** The shortest turn. A connection that reads this much counts as busy. */
     static final int MIN_TURN_BYTES = 1 << 10;
+
+    /** So many busy connections get a turn in one pass. Of more than its square, this fraction gets one. */
+    static final int TURNS_PER_PASS = 16;
 
     /** The default of Netty for sockets. */
     private static final int MAX_READS_PER_TURN = 16;
@@ -31,12 +35,30 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
         maxMessagesPerRead(MAX_READS_PER_TURN);
     }
 
-    /** Counts the busy connections of one thread. */
+    /** Counts the busy connections of one thread, and gives each the pass of its next turn. */
     private static final class Pass {
+        long number;
         int busy;
         int busyBefore;
 
+        private long lastPlanned;
+        private int turnsOfLastPlanned;
+
+        int crowd() {
+            return Math.max(busy + 1, busyBefore);
+        }
+
+        long planTurn() {
+            if (lastPlanned <= number || turnsOfLastPlanned >= Math.max(TURNS_PER_PASS, crowd() / TURNS_PER_PASS)) {
+                lastPlanned = Math.max(lastPlanned, number) + 1;
+                turnsOfLastPlanned = 0;
+            }
+            turnsOfLastPlanned++;
+            return lastPlanned;
+        }
+
         void end() {
+            number++;
             busyBefore = busy;
             busy = 0;
         }
@@ -46,20 +68,24 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
     @SuppressWarnings("deprecation") // Netty has deprecated the type that its own interface returns
     public Handle newHandle() {
         return new DelegatingHandle(super.newHandle()) {
+            private long nextPass;
+
+            /** With 0, Netty reads nothing, and finds the socket again in the next pass. */
             private int turnBytes;
+
             private int readBytes;
 
             @Override
             public void reset(ChannelConfig config) {
                 super.reset(config);
                 Pass pass = PASS.get();
-                turnBytes = Math.max(MIN_TURN_BYTES, PASS_BYTES / Math.max(pass.busy + 1, pass.busyBefore));
+                turnBytes = pass.number < nextPass ? 0 : Math.max(MIN_TURN_BYTES, PASS_BYTES / pass.crowd());
                 readBytes = 0;
             }
 
             @Override
             public ByteBuf allocate(ByteBufAllocator allocator) {
-                return allocator.ioBuffer(Math.min(guess(), turnBytes - readBytes));
+                return allocator.ioBuffer(Math.min(Math.max(guess(), MIN_TURN_BYTES), turnBytes - readBytes));
             }
 
             @Override
@@ -76,8 +102,9 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
             @Override
             public void readComplete() {
                 super.readComplete();
-                if (readBytes >= MIN_TURN_BYTES) {
+                if (turnBytes == 0 || readBytes >= MIN_TURN_BYTES) {
                     Pass pass = PASS.get();
+                    nextPass = turnBytes == 0 ? nextPass : pass.planTurn();
                     if (pass.busy++ == 0) {
                         connection.eventLoop().execute(pass::end); // tasks run after a pass
                     }

@@ -267,7 +267,7 @@ public final class LeaderRouter {
                 leader.get(),
                 call.method,
                 call.request,
-                call.context == OWN_REQUEST ? "own" : call.method.getFullMethodName(),
+                call.context == OWN_REQUEST,
                 !wait.isZero(),
                 call.timeLeft(peers.timeout().plus(wait)),
                 onBehalf);

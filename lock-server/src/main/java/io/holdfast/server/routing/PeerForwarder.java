@@ -59,6 +59,10 @@ public final class PeerForwarder implements AutoCloseable {
     private static final Metadata.Key<String> WRONG_NODE =
             Metadata.Key.of("holdfast-wrong-node", Metadata.ASCII_STRING_MARSHALLER);
 
+    /** Marks a request that a node sends for many clients together, such as the renewal of their sessions. */
+    public static final Metadata.Key<String> OWN_REQUEST =
+            Metadata.Key.of("holdfast-own-request", Metadata.ASCII_STRING_MARSHALLER);
+
     private static final long STATUS_TIMEOUT_MILLIS = 1_000;
     private static final long CLOSE_NANOS = 300_000_000;
 
@@ -95,8 +99,11 @@ public final class PeerForwarder implements AutoCloseable {
         this.cluster = cluster;
     }
 
-    private ClientInterceptor marker(Cluster.Member member) {
+    private ClientInterceptor marker(Cluster.Member member, boolean isOwn) {
         Metadata headers = new Metadata();
+        if (isOwn) {
+            headers.put(OWN_REQUEST, nodeId);
+        }
         headers.put(AccessControl.FORWARDED_BY, nodeId);
         headers.put(TO_NODE, member.id());
         headers.put(TO_CLUSTER, cluster.clusterId());
@@ -160,7 +167,7 @@ public final class PeerForwarder implements AutoCloseable {
     /**
      * Forwards a request.
      *
-     * @param kind requests of one kind do not wait behind many of another kind
+     * @param isOwn see {@link #OWN_REQUEST}
      * @param canWait whether the request can wait for a lock
      * @param options name the client of the request, see {@link io.holdfast.server.access.AccessControl#confirm}
      * @return the response; or a failure: the error of the other node, {@link ErrorReason#NO_LEADER} if the request was
@@ -170,15 +177,20 @@ public final class PeerForwarder implements AutoCloseable {
             Cluster.Member member,
             MethodDescriptor<Q, A> method,
             Q request,
-            String kind,
+            boolean isOwn,
             boolean canWait,
             Duration timeLeft,
             CallOptions options) {
         Peer peer = peer(member);
+        String kind = isOwn ? OWN_REQUEST.name() : method.getFullMethodName();
         ForwardConnections.Connection connection = peer.connectionsFor(kind).enter(canWait);
         Forwarded<A> forwarded = new Forwarded<>(member);
-        ClientCall<Q, A> call =
-                newCall(member, connection.channel(), method, timeLeft, options.withStreamTracerFactory(forwarded));
+        ClientCall<Q, A> call = newCall(
+                marker(member, isOwn),
+                connection.channel(),
+                method,
+                timeLeft,
+                options.withStreamTracerFactory(forwarded));
         peer.start(call, () -> ClientCalls.asyncUnaryCall(call, request, forwarded));
         return forwarded.response.whenComplete((response, failure) -> {
             peer.calls.remove(call);
@@ -197,7 +209,7 @@ public final class PeerForwarder implements AutoCloseable {
         Forwarded<A> asked = new Forwarded<>(member);
         ClientCalls.asyncUnaryCall(
                 newCall(
-                        member,
+                        marker(member, false),
                         peer(member).connections.first(),
                         method,
                         timeLeft,
@@ -208,12 +220,12 @@ public final class PeerForwarder implements AutoCloseable {
     }
 
     private <Q, A> ClientCall<Q, A> newCall(
-            Cluster.Member member,
+            ClientInterceptor marker,
             Channel channel,
             MethodDescriptor<Q, A> method,
             Duration timeLeft,
             CallOptions options) {
-        return ClientInterceptors.intercept(channel, marker(member))
+        return ClientInterceptors.intercept(channel, marker)
                 .newCall(method, options.withDeadlineAfter(timeLeft.toNanos(), TimeUnit.NANOSECONDS));
     }
 

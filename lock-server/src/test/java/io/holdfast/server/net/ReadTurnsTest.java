@@ -41,9 +41,13 @@ class ReadTurnsTest {
     private final AtomicInteger received = new AtomicInteger();
     private final AtomicInteger receivedBeforeLastTurn = new AtomicInteger();
 
+    /** The connections that each pass has read. */
+    private final List<Set<Channel>> passes = new ArrayList<>();
+
     @ChannelHandler.Sharable
     private final class Counter extends SimpleChannelInboundHandler<ByteBuf> {
         private final Set<Channel> served = new HashSet<>();
+        private boolean isInPass;
 
         @Override
         public void channelActive(ChannelHandlerContext context) {
@@ -55,6 +59,12 @@ class ReadTurnsTest {
             if (served.add(context.channel())) {
                 receivedBeforeLastTurn.set(received.get());
             }
+            if (!isInPass) {
+                isInPass = true;
+                passes.add(new HashSet<>());
+                context.executor().execute(() -> isInPass = false);
+            }
+            passes.getLast().add(context.channel());
             received.addAndGet(bytes.readableBytes());
         }
     }
@@ -69,6 +79,20 @@ class ReadTurnsTest {
 
     @Test
     void the_last_of_many_busy_connections_does_not_wait_for_all_bytes_of_the_others() throws IOException {
+        sendAtOnce();
+
+        assertThat(receivedBeforeLastTurn).hasValueLessThan(CONNECTIONS * SENT_BYTES / 2);
+    }
+
+    @Test
+    void few_of_many_busy_connections_are_read_in_the_same_pass() throws IOException {
+        sendAtOnce();
+
+        assertThat(passes.getFirst()).hasSize(CONNECTIONS); // none was busy before
+        assertThat(passes.subList(1, passes.size())).allMatch(it -> it.size() <= ReadTurns.TURNS_PER_PASS);
+    }
+
+    private void sendAtOnce() throws IOException {
         ClientLimits limits = new ClientLimits(Optional.empty(), Optional.empty(), System::nanoTime);
         Channel server = new ServerBootstrap()
                 .group(thread)
@@ -93,6 +117,5 @@ class ReadTurnsTest {
                 .syncUninterruptibly();
 
         await().atMost(TIMEOUT).until(() -> received.get() == CONNECTIONS * SENT_BYTES);
-        assertThat(receivedBeforeLastTurn).hasValueLessThan(CONNECTIONS * SENT_BYTES / 2);
     }
 }

@@ -16,13 +16,16 @@ import org.jspecify.annotations.Nullable;
  * only by the thread of the connection.
  *
  * <p>The size of a reply is unknown until its command has run. So the number of commands under way starts small, grows
- * while replies are small, and falls after a large one.
+ * while replies are small, and falls after a large one. While the memory of the port is scarce, it is one.
  */
 final class ReplyQueue {
     /** The most commands that wait for their replies. */
     static final int MAX_PENDING = 1_000;
 
     private static final int FIRST_WINDOW = 16;
+
+    /** What a command needs besides its bytes on its way to the leader and back. */
+    private static final int UNDER_WAY_BYTES = 1_536;
 
     /** No further command runs while the known replies have this many bytes. */
     private static final long MAX_KNOWN_BYTES = 4L << 20;
@@ -51,6 +54,7 @@ final class ReplyQueue {
             // Only a full window has shown that the client needs a larger one.
             int wanted = pending.size() >= window / 2 ? window + 1 : window;
             unknown--;
+            limits.add(-UNDER_WAY_BYTES);
             keep(result);
             window = Math.clamp(MAX_KNOWN_BYTES / bytes, 1, Math.min(wanted, MAX_PENDING));
         }
@@ -73,7 +77,9 @@ final class ReplyQueue {
 
     /** {@return whether another command can run} */
     boolean hasRoom() {
-        return pending.size() < MAX_PENDING && unknown < window && knownBytes < MAX_KNOWN_BYTES;
+        return pending.size() < MAX_PENDING
+                && unknown < (limits.isScarce() ? 1 : window)
+                && knownBytes < MAX_KNOWN_BYTES;
     }
 
     /** {@return whether the known replies should not wait for further ones} */
@@ -84,6 +90,7 @@ final class ReplyQueue {
     /** Keeps the place for a reply that is not known yet. */
     PendingReply reserve() {
         unknown++;
+        limits.add(UNDER_WAY_BYTES);
         pending.add(new PendingReply());
         return pending.getLast();
     }

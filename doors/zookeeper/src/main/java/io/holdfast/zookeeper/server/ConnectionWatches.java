@@ -134,6 +134,15 @@ final class ConnectionWatches {
         }
     }
 
+    int pathCount() {
+        return kindsByPath.size();
+    }
+
+    /** {@return a copy of the watched paths} */
+    List<String> paths() {
+        return List.copyOf(kindsByPath.keySet());
+    }
+
     boolean has(String path, int kinds) {
         return (kindsByPath.getOrDefault(path, 0) & kinds) != 0;
     }
@@ -171,6 +180,6 @@ final class ConnectionWatches {
 
     void close() {
         isClosed = true;
-        List.copyOf(kindsByPath.keySet()).forEach(path -> set(path, 0));
+        paths().forEach(path -> set(path, 0));
     }
 }

@@ -15,7 +15,6 @@ import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
 
@@ -44,8 +43,8 @@ final class FrameOutput {
     // This object's lock guards the fields below.
     private final Deque<Counted<FrameSelection>> frames = new ArrayDeque<>();
 
-    /** The frames of the first element that Netty has already, and the bytes that it has of the next one. */
-    private long sentFrames;
+    /** Netty has the frames of the first element before this one, and some bytes of the next. */
+    private int unsentFrame;
 
     private int sentBytes;
 
@@ -111,15 +110,18 @@ final class FrameOutput {
     }
 
     void send(String frame) {
-        if (add(limits.buffers()
-                .hold(new FrameSelection(List.of(frame), 1), FrameSelection.OVERHEAD_BYTES + frame.length()))) {
+        if (add(limits.buffers().hold(FrameSelection.of(frame), FrameSelection.OVERHEAD_BYTES + frame.length()))) {
             flushLater();
         }
     }
 
     /** Sends frames that other connections send too. */
     void send(FrameSelection selection, SharedBytes all) {
-        if (add(limits.buffers().hold(selection, FrameSelection.OVERHEAD_BYTES, all))) {
+        if (add(limits.buffers()
+                .hold(
+                        selection,
+                        FrameSelection.OVERHEAD_BYTES + selection.selected().size() / Byte.SIZE,
+                        all))) {
             flushInTurns();
         }
     }
@@ -248,18 +250,18 @@ final class FrameOutput {
             if (first == null) {
                 return false;
             }
-            long next = Long.lowestOneBit(first.selected() & ~sentFrames);
-            String frame = first.all().get(Long.numberOfTrailingZeros(next));
+            int next = first.selected().nextSetBit(unsentFrame);
+            String frame = first.all().get(next);
             if (sentBytes == 0) {
                 bytes.writeInt(frame.length());
             }
             int end = Math.min(frame.length(), sentBytes + CHUNK_BYTES);
             bytes.writeBytes(frame.substring(sentBytes, end).getBytes(ISO_8859_1));
             sentBytes = end == frame.length() ? 0 : end;
-            sentFrames |= end == frame.length() ? next : 0;
-            if (sentFrames == first.selected()) {
+            unsentFrame = end == frame.length() ? next + 1 : next;
+            if (unsentFrame == first.selected().length()) {
                 frames.removeFirst().free();
-                sentFrames = 0;
+                unsentFrame = 0;
             }
         }
         return !frames.isEmpty();

@@ -6,13 +6,16 @@ import io.holdfast.zookeeper.protocol.ZnodeEvent;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds the connections of this node that watch a path. Only the thread that delivers messages uses it.
@@ -37,10 +40,10 @@ final class WatchTable {
 
     // The current slice: its notifications, and for each watched path and each of the kinds, which of them match.
     private final List<String> slice = new ArrayList<>();
-    private final Map<String, long[]> matches = new HashMap<>();
+    private final Map<String, List<BitSet>> matches = new HashMap<>();
 
-    /** For each connection that got a reply during the slice, the notifications that came before the reply. */
-    private final Map<ConnectionWatches, Long> settled = new HashMap<>();
+    /** For each connection that got a reply during the slice, the number of notifications before the reply. */
+    private final Map<ConnectionWatches, Integer> settled = new HashMap<>();
 
     private boolean isSendPlanned;
 
@@ -97,14 +100,16 @@ final class WatchTable {
         if (slice.isEmpty()) {
             return;
         }
-        long selected = 0;
-        for (Map.Entry<String, long[]> match : matches.entrySet()) {
-            selected |= select(connection, match.getKey(), match.getValue());
+        BitSet selected = new BitSet();
+        if (connection.pathCount() < matches.size()) {
+            connection.paths().stream()
+                    .filter(matches::containsKey)
+                    .forEach(path -> select(connection, path, selected));
+        } else {
+            matches.keySet().forEach(path -> select(connection, path, selected));
         }
-        settled.put(connection, -1L >>> (Long.SIZE - slice.size()));
-        for (; selected != 0; selected &= selected - 1) {
-            connection.send(slice.get(Long.numberOfTrailingZeros(selected)));
-        }
+        settled.put(connection, slice.size());
+        selected.stream().forEach(i -> connection.send(slice.get(i)));
     }
 
     /** They get no notification for a lasting watch either, because their client would use up the other one. */
@@ -137,9 +142,12 @@ final class WatchTable {
         if (!byPath.containsKey(path)) {
             return false;
         }
-        long[] byKind = matches.computeIfAbsent(path, it -> new long[KINDS.length]);
+        List<BitSet> byKind = matches.computeIfAbsent(
+                path, it -> Stream.generate(BitSet::new).limit(KINDS.length).toList());
         for (int i = 0; i < KINDS.length; i++) {
-            byKind[i] |= (kinds & KINDS[i]) != 0 ? 1L << slice.size() : 0;
+            if ((kinds & KINDS[i]) != 0) {
+                byKind.get(i).set(slice.size());
+            }
         }
         return true;
     }
@@ -149,15 +157,15 @@ final class WatchTable {
         if (slice.isEmpty()) {
             return;
         }
-        Map<ConnectionWatches, Long> selections = new LinkedHashMap<>();
-        matches.forEach((path, byKind) -> {
+        Map<ConnectionWatches, BitSet> selections = new LinkedHashMap<>();
+        for (String path : matches.keySet()) {
             for (ConnectionWatches connection : List.copyOf(byPath.getOrDefault(path, Set.of()))) {
-                long selected = skipped.contains(connection) ? 0 : select(connection, path, byKind);
-                if (selected != 0) {
-                    selections.merge(connection, selected, (first, second) -> first | second);
+                if (!skipped.contains(connection)) {
+                    select(connection, path, selections.computeIfAbsent(connection, it -> new BitSet()));
                 }
             }
-        });
+        }
+        selections.values().removeIf(BitSet::isEmpty);
         List<String> frames = List.copyOf(slice);
         SharedBytes bytes = new SharedBytes(frames.stream()
                 .mapToLong(it -> FrameSelection.OVERHEAD_BYTES + it.length())
@@ -168,20 +176,21 @@ final class WatchTable {
         selections.forEach((connection, selected) -> connection.send(new FrameSelection(frames, selected), bytes));
     }
 
-    /** {@return the notifications for the watches of a connection on one path} Removes those that fire once. */
-    private long select(ConnectionWatches connection, String path, long[] byKind) {
-        long unsettled = ~settled.getOrDefault(connection, 0L);
-        long selected = 0;
+    /** Adds the notifications for the watches of a connection on one path, and removes the watches that fire once. */
+    private void select(ConnectionWatches connection, String path, BitSet selected) {
+        int from = settled.getOrDefault(connection, 0);
         for (int i = 0; i < KINDS.length; i++) {
-            long matching = byKind[i] & unsettled;
-            if (matching != 0 && connection.has(path, KINDS[i])) {
-                boolean firesOnce = KINDS[i] == DATA || KINDS[i] == CHILDREN;
-                selected |= firesOnce ? Long.lowestOneBit(matching) : matching;
-                if (firesOnce) {
-                    connection.remove(path, KINDS[i]);
-                }
+            BitSet matching = Objects.requireNonNull(matches.get(path)).get(i);
+            if (matching.length() <= from || !connection.has(path, KINDS[i])) {
+                continue;
+            }
+            if (KINDS[i] == DATA || KINDS[i] == CHILDREN) {
+                selected.set(matching.nextSetBit(from));
+                connection.remove(path, KINDS[i]);
+            } else {
+                selected.or(matching);
+                selected.clear(0, from);
             }
         }
-        return selected;
     }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /** One log entry with many events, for many connections (invariant I8). */
 class ManyWatchersTest {
     private static final String FOLDER = "/" + "f".repeat(150);
-    private static final int NODES = 300;
+    private static final int NODES = 300; // with the events of their parent, more than one slice
 
     private final MemoryNode node = new MemoryNode();
     private final List<EmbeddedChannel> channels = new ArrayList<>();
