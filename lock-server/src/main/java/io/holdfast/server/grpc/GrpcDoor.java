@@ -55,6 +55,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.logging.Level;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -105,6 +106,11 @@ public final class GrpcDoor {
     private final HealthStatusManager health = new HealthStatusManager();
     private final EventLoopGroup acceptThread = new NioEventLoopGroup(1, new DefaultThreadFactory("holdfast-accept"));
     private final EventLoopGroup ioThreads = new NioEventLoopGroup(0, new DefaultThreadFactory("holdfast-io"));
+
+    /** The clients of all ports need the connections to the leader, so busy clients of this port must not delay them. */
+    private final EventLoopGroup forwardThreads =
+            new NioEventLoopGroup(0, new DefaultThreadFactory("holdfast-forward"));
+
     private final ThreadPoolExecutor readThreads = threads("holdfast-read", READ_THREADS, MAX_WAITING_READS);
     private final ThreadPoolExecutor afterWriteThread =
             threads("holdfast-after-write", 1, MAX_WAITING_READS_AFTER_WRITES);
@@ -153,7 +159,7 @@ public final class GrpcDoor {
                 cluster,
                 config.forwardTimeout(),
                 config.maxCallsPerConnection(),
-                ioThreads,
+                forwardThreads,
                 security);
         LeaderRouter router = new LeaderRouter(
                 identity.nodeId(), cluster, store, peers, config.leaderWait(), timer, readThreads, afterWriteThread);
@@ -258,9 +264,11 @@ public final class GrpcDoor {
         HEALTH_NAMES.forEach(name -> health.setStatus(name, status));
     }
 
-    /** {@return the threads that serve the connections} */
+    /** {@return the threads that serve the connections, also those to the leader} */
     public Iterable<EventExecutor> threads() {
-        return ioThreads;
+        return Stream.of(ioThreads, forwardThreads)
+                .flatMap(group -> StreamSupport.stream(group.spliterator(), false))
+                .toList();
     }
 
     /**
@@ -303,8 +311,9 @@ public final class GrpcDoor {
             peers.close();
             readThreads.shutdownNow();
             afterWriteThread.shutdownNow();
-            var unusedToo = acceptThread.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-            var unused = ioThreads.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+            for (EventLoopGroup threads : List.of(acceptThread, ioThreads, forwardThreads)) {
+                var unused = threads.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+            }
         }
     }
 

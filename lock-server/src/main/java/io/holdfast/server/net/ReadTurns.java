@@ -15,7 +15,7 @@ import io.netty.channel.ChannelConfig;
  */
 final class ReadTurns extends AdaptiveRecvByteBufAllocator {
     /** The busy connections share this many bytes in one pass of their thread over its sockets. */
-    static final int PASS_BYTES = 128 << 10;
+    static final int PASS_BYTES = 32 << 10;
 
     /** The shortest turn. A connection that reads this much counts as busy. */
     static final int MIN_TURN_BYTES = 1 << 10;
@@ -40,6 +40,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
         long number;
         int busy;
         int busyBefore;
+        int bytes;
 
         private long lastPlanned;
         private int turnsOfLastPlanned;
@@ -61,6 +62,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
             number++;
             busyBefore = busy;
             busy = 0;
+            bytes = 0;
         }
     }
 
@@ -79,7 +81,8 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
             public void reset(ChannelConfig config) {
                 super.reset(config);
                 Pass pass = PASS.get();
-                turnBytes = pass.number < nextPass ? 0 : Math.max(MIN_TURN_BYTES, PASS_BYTES / pass.crowd());
+                turnBytes =
+                        pass.number < nextPass ? 0 : Math.max(MIN_TURN_BYTES, (PASS_BYTES - pass.bytes) / pass.crowd());
                 readBytes = 0;
             }
 
@@ -105,6 +108,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
                 if (turnBytes == 0 || readBytes >= MIN_TURN_BYTES) {
                     Pass pass = PASS.get();
                     nextPass = turnBytes == 0 ? nextPass : pass.planTurn();
+                    pass.bytes += readBytes;
                     if (pass.busy++ == 0) {
                         connection.eventLoop().execute(pass::end); // tasks run after a pass
                     }

@@ -199,7 +199,9 @@ public final class RequestValidator {
 
     private void uniqueName(String field, String name, Set<String> seen) {
         bound(field, Bounds.name(name));
-        require(seen.add(name), field, shown(name) + " again", "a lock that the request does not name before");
+        if (!seen.add(name)) {
+            require(false, field, shown(name) + " again", "a lock that the request does not name before");
+        }
     }
 
     void optionalToken(String field, long token) {

@@ -1,0 +1,119 @@
+package io.holdfast.jepsen.neighbour;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.holdfast.jepsen.network.SystemCommand;
+import io.holdfast.jepsen.process.JavaCommand;
+import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.RealCluster;
+import io.holdfast.jepsen.wire.KeeperLine;
+import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.WireRequest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Sends the same events to the watchers of one port, at their limit and at a tenth of it (invariant I8). */
+@Tag("nightly")
+class WatcherGrowthIT {
+    /** As in the test of the lock table. Quadratic growth would give 10. */
+    private static final double MAX_TIME_GROWTH = 4;
+
+    private static final double MAX_HEAP_GROWTH = 1.5;
+
+    /** A node also keeps threads, classes and buffers that no watcher owns. */
+    private static final long HEAP_MARGIN_KIB = 4 << 10;
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration SILENCE = Duration.ofSeconds(1);
+
+    private record Figures(int watchers, long receivedBytes, long cpuMillis, long heapKib) {}
+
+    @ParameterizedTest
+    @EnumSource
+    void time_and_heap_grow_linearly(ClientPort port, @TempDir Path folder) throws Exception {
+        // Where each watcher needs a connection, a neighbour has a tenth of their limit.
+        int limit = port.raised(Factor.WATCHERS) * (port == ClientPort.GRPC || port == ClientPort.ETCD ? 1 : 9);
+        try (RealCluster cluster =
+                RealCluster.start(folder, 1, JavaCommand.likeThisJvm(), RealCluster.WITH_HTTP_PORT)) {
+            var unused = measure(port, cluster.leader(), "warm", limit / 10);
+            Figures tenth = measure(port, cluster.leader(), "some", limit / 10);
+            Figures full = measure(port, cluster.leader(), "most", limit);
+            System.out.println(port + ": " + tenth + ", " + full);
+
+            assertThat(full.receivedBytes).isGreaterThan(9 * tenth.receivedBytes);
+            assertThat((double) full.cpuMillis).isLessThan(MAX_TIME_GROWTH * 10 * tenth.cpuMillis);
+            assertThat((double) full.heapKib).isLessThan(MAX_HEAP_GROWTH * 10 * tenth.heapKib + HEAP_MARGIN_KIB);
+        }
+    }
+
+    private static Figures measure(ClientPort port, NodeProcess node, String prefix, int watchers) throws Exception {
+        try (DriverContext context = new DriverContext(port.address(node), prefix, Factor::small, TIMEOUT);
+                var virtual = Executors.newVirtualThreadPerTaskExecutor()) {
+            PortDriver driver = port.driver(context);
+            driver.prepare(driver.open());
+            long heapBefore = heapKib(node);
+            // A line that a virtual thread opens reads on a virtual thread.
+            var unused =
+                    virtual.submit(() -> startWatchers(port, driver, watchers)).get();
+            PipelinedLine owner = driver.open();
+            WireRequest release = driver.acquireMany(owner, 0);
+            long bytesBefore = awaitSilence(context);
+            long heap = heapKib(node) - heapBefore;
+            long cpuBefore = cpuMillis(node);
+            context.run(owner, release);
+            await().atMost(TIMEOUT).until(() -> context.traffic().bytes().sum() > bytesBefore + watchers);
+            long received = awaitSilence(context) - bytesBefore;
+            return new Figures(watchers, received, cpuMillis(node) - cpuBefore, heap);
+        }
+    }
+
+    private static List<PipelinedLine> startWatchers(ClientPort port, PortDriver driver, int count) throws IOException {
+        List<PipelinedLine> lines = new ArrayList<>();
+        int perLine = driver.perLine(Factor.WATCHERS);
+        for (int first = 0; first < count; first += perLine) {
+            lines.add(driver.open());
+            lines.getLast().send(driver.listeners(Factor.WATCHERS, first, Math.min(perLine, count - first)));
+            if (port == ClientPort.ZOOKEEPER && lines.size() % 900 == 0) {
+                for (PipelinedLine line : lines) {
+                    line.send(List.of(KeeperLine.PING)); // otherwise the first sessions end before the last begin
+                }
+            }
+        }
+        return lines;
+    }
+
+    /** {@return the received bytes, when no further ones arrive} */
+    private static long awaitSilence(DriverContext context) {
+        AtomicLong bytes = new AtomicLong(-1);
+        await().atMost(TIMEOUT).pollInterval(SILENCE).until(() -> {
+            long now = context.traffic().bytes().sum();
+            return bytes.getAndSet(now) == now;
+        });
+        return bytes.get();
+    }
+
+    private static long cpuMillis(NodeProcess node) {
+        return ProcessHandle.of(node.pid())
+                .flatMap(it -> it.info().totalCpuDuration())
+                .orElseThrow()
+                .toMillis();
+    }
+
+    /** The histogram starts with a full collection, and ends with the sum of its bytes. */
+    private static long heapKib(NodeProcess node) {
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        String histogram = SystemCommand.run(jcmd, Long.toString(node.pid()), "GC.class_histogram")
+                .strip();
+        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) >> 10;
+    }
+}
