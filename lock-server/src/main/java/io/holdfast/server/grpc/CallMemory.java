@@ -174,7 +174,7 @@ final class CallMemory implements ServerInterceptor {
             return usual;
         }
         if (method.getFullMethodName().startsWith(DoorEndpoint.SERVICE_PREFIX)) {
-            // The commands of clients can be renewals too.
+            // A node's own commands renew many sessions. Those of its clients can be renewals too.
             return headers.containsKey(PeerForwarder.OWN_REQUEST) ? keeping : doorReserve;
         }
         boolean isModest = headers.containsKey(AccessControl.FORWARDED_BY)

@@ -25,13 +25,13 @@ final class GrpcConnections extends ServerTransportFilter {
     /** Starts further calls of a connection, in turns with the other connections. */
     static final Attributes.Key<Executor> NEXT_TURN = Attributes.Key.create("holdfast-next-turn");
 
-    /** They are encoded already, and one write sends those for the same connection. */
+    /** More than at other ports, because the messages are encoded already and can share a write. */
     private static final int EVENT_MESSAGES_PER_PASS = 64;
 
     private final ConnectionBuffers answers;
     private final PortCounts counts;
     private final OutputTurns callTurns = new OutputTurns(4);
-    private final OutputTurns turns = new OutputTurns(EVENT_MESSAGES_PER_PASS);
+    private final OutputTurns eventTurns = new OutputTurns(EVENT_MESSAGES_PER_PASS);
     private final Map<Ends, Attributes> accepted = new ConcurrentHashMap<>();
 
     private record Ends(
@@ -52,7 +52,7 @@ final class GrpcConnections extends ServerTransportFilter {
                 Attributes attributes = Attributes.newBuilder()
                         .set(
                                 ClientConnectionMemory.KEY,
-                                new ClientConnectionMemory(counts.account(client, answers), turns.on(client)))
+                                new ClientConnectionMemory(counts.account(client, answers), eventTurns.on(client)))
                         .set(NEXT_TURN, callTurns.on(client))
                         .build();
                 accepted.put(ends, attributes);

@@ -107,7 +107,7 @@ public final class GrpcDoor {
     private final EventLoopGroup acceptThread = new NioEventLoopGroup(1, new DefaultThreadFactory("holdfast-accept"));
     private final EventLoopGroup ioThreads = new NioEventLoopGroup(0, new DefaultThreadFactory("holdfast-io"));
 
-    /** The clients of all ports need the connections to the leader, so busy clients of this port must not delay them. */
+    /** All ports use the connections to the leader, so busy clients of this port must not delay these. */
     private final EventLoopGroup forwardThreads =
             new NioEventLoopGroup(0, new DefaultThreadFactory("holdfast-forward"));
 

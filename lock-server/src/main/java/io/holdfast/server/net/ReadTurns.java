@@ -10,8 +10,8 @@ import io.netty.channel.ChannelConfig;
  * Limits the bytes that one connection reads before the others of its thread have their turn (invariant I8).
  *
  * <p>Netty reads up to 1 MiB in a turn, which can be 10,000 requests. With hundreds of such connections, a renewal
- * would wait for many seconds. So the more connections are busy, the shorter are their turns, and the fewer of them get a turn in
- * the same pass. A connection that sends little is read in each pass.
+ * would wait for many seconds. So if many connections are busy, their turns are short, and only some of them get a turn
+ * in each pass. A connection that sends little is read in each pass.
  */
 final class ReadTurns extends AdaptiveRecvByteBufAllocator {
     /** The busy connections share this many bytes in one pass of their thread over its sockets. */
@@ -20,7 +20,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
     /** The shortest turn. A connection that reads this much counts as busy. */
     static final int MIN_TURN_BYTES = 1 << 10;
 
-    /** So many busy connections get a turn in one pass. Of more than its square, this fraction gets one. */
+    /** In one pass, 16 busy connections get a turn, or a sixteenth of them if that is more. */
     static final int TURNS_PER_PASS = 16;
 
     /** The default of Netty for sockets. */

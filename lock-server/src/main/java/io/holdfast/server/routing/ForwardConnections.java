@@ -32,7 +32,7 @@ public final class ForwardConnections {
 
     static final int MAX_CONNECTIONS = 256;
 
-    /** So many calls are sent and read in a few milliseconds. */
+    /** A connection with this many calls under way is busy. Fewer calls delay a renewal by milliseconds. */
     static final int BUSY_CALLS = 64;
 
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
