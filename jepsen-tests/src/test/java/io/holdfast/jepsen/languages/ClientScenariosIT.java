@@ -47,9 +47,9 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code release}, {@code elect}, {@code leader}, {@code check}, {@code held}, {@code await-loss}; {@code queue} starts
  * a wait, and {@code granted} or {@code cancel} ends it; {@code count} increments a file under the lock; {@code fail}
  * throws under it; {@code work} reports progress for some seconds, and {@code block} blocks its thread; {@code write}
- * is a fenced update; {@code many} takes many locks, and {@code all-held} counts them; {@code lock-all} takes two as one;
- * {@code await-notice}, {@code remaining}; {@code crowd} starts many waits; {@code begin} and {@code end} are the two
- * ends of a block; {@code close}, {@code fork}.
+ * is a fenced update; {@code many} takes many locks, and {@code all-held} counts them; {@code lock-all} takes two as
+ * one; {@code await-notice}, {@code remaining}; {@code crowd} starts many waits; {@code begin} and {@code end} are the
+ * two ends of a block; {@code close}, {@code fork}.
  *
  * <p>{@code -Dclients.long=true} holds 1,000 locks for 2 minutes.
  */

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
  * Finds the connections of this node that watch a path. Only the thread that delivers messages uses it.
  *
  * <p>It sends the notifications of many events in slices. A slice is encoded once, and each connection gets one
- * selection of it. So time and memory grow with slices × connections, not with events × connections (invariant I8).
- * A slice also collects the events of the messages that already wait for the thread.
+ * selection of it. So time and memory grow with slices × connections, not with events × connections (invariant I8). A
+ * slice also collects the events of the messages that already wait for the thread.
  */
 final class WatchTable {
     // The kinds of watches, as bits. The first two fire once.
