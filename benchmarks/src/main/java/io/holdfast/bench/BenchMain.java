@@ -2,6 +2,7 @@ package io.holdfast.bench;
 
 import io.holdfast.bench.load.BenchWorkload;
 import io.holdfast.bench.profile.ProfileCommand;
+import io.holdfast.bench.system.SystemChoice;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ScopeType;
@@ -28,6 +29,7 @@ public final class BenchMain {
     static CommandLine commands() {
         return new CommandLine(new BenchMain())
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .registerConverter(BenchWorkload.class, BenchWorkload::of);
+                .registerConverter(BenchWorkload.class, BenchWorkload::of)
+                .registerConverter(SystemChoice.class, SystemChoice::parse);
     }
 }

@@ -9,12 +9,14 @@ import io.holdfast.bench.report.ResultFormat;
 import io.holdfast.bench.report.RoundSummary;
 import io.holdfast.bench.report.Tables;
 import io.holdfast.bench.system.Servers;
+import io.holdfast.bench.system.SystemChoice;
 import io.holdfast.bench.system.SystemType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -34,7 +36,7 @@ import picocli.CommandLine.Option;
             "",
             "Starts each lock service in turn on this machine, without data, with three servers that sync each write"
                     + " (Redis: one server; Hazelcast: log only in memory), and measures it with its own Java client."
-                    + " Rounds are interleaved."
+                    + " Rounds are interleaved. The system floor is the limit of this machine: three processes that only pass on and sync two records for each lock."
                     + " docs/performance.md describes the workloads.",
             "No other programs should run at the same time. DIR gets results.jsonl, summary.jsonl, tables.md and plots. The"
                     + " summary includes earlier rounds in DIR, so a long comparison can be made in parts.",
@@ -44,7 +46,8 @@ import picocli.CommandLine.Option;
             "Examples:",
             "  holdfast-bench compare --quick",
             "  holdfast-bench compare --systems holdfast,etcd --workloads distinct-names --clients 64,256 --rounds 5",
-            "  holdfast-bench compare --systems holdfast --workloads growth --rounds 1"
+            "  holdfast-bench compare --systems holdfast --workloads growth --rounds 1",
+            "  holdfast-bench compare --systems holdfast,holdfast@../other,holdfast+snapshot.changes=50000"
         })
 final class CompareCommand implements Callable<Integer> {
     private static final int LINE_MILLIS = 30_000;
@@ -62,9 +65,14 @@ final class CompareCommand implements Callable<Integer> {
     @Option(
             names = "--systems",
             split = ",",
-            description = "The lock services (default: all except holdfast-…): ${COMPLETION-CANDIDATES}.")
-    private List<SystemType> systems =
-            Stream.of(SystemType.values()).filter(system -> !system.isVariant()).toList();
+            paramLabel = "SYSTEM",
+            completionCandidates = SystemNames.class,
+            description =
+                    "The lock services (default: all except holdfast-…): ${COMPLETION-CANDIDATES}. After holdfast or holdfast-…, @DIR runs the nodes of another checkout, and each +KEY=VALUE is a setting of the nodes.")
+    private List<SystemChoice> systems = Stream.of(SystemType.values())
+            .filter(system -> !system.isVariant())
+            .map(SystemChoice::of)
+            .toList();
 
     @Option(
             names = "--workloads",
@@ -145,16 +153,24 @@ final class CompareCommand implements Callable<Integer> {
     @Mixin
     private ResultFormat format = new ResultFormat();
 
+    /** The names for the help of {@code --systems}. */
+    static final class SystemNames implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return Stream.of(SystemType.values()).map(SystemType::id).iterator();
+        }
+    }
+
     @Override
     public Integer call() throws IOException, InterruptedException {
-        List<SystemType> present = present();
+        List<SystemChoice> present = present();
         Path results = Files.createDirectories(out).resolve("results.jsonl");
         int steps = (isQuick ? 1 : rounds) * present.size();
         boolean isSuccessful = true;
         try (ProgressBar progress = progress(steps)) {
             for (int step = 0; step < steps; step++) {
-                SystemType system = present.get(step % present.size());
-                progress.setExtraMessage(system.id());
+                SystemChoice system = present.get(step % present.size());
+                progress.setExtraMessage(system.name());
                 isSuccessful &= measure(system, results);
                 progress.step();
             }
@@ -175,12 +191,12 @@ final class CompareCommand implements Callable<Integer> {
                         .build();
     }
 
-    private List<SystemType> present() {
-        List<SystemType> present = new ArrayList<>();
-        for (SystemType system : systems) {
+    private List<SystemChoice> present() {
+        List<SystemChoice> present = new ArrayList<>();
+        for (SystemChoice system : systems) {
             Optional<String> missing = system.in(out).missing();
             if (missing.isPresent()) {
-                System.err.println(system.id() + " is left out; to include it, install " + missing.get());
+                System.err.println(system.name() + " is left out; to include it, install " + missing.get());
             } else {
                 present.add(system);
             }
@@ -188,14 +204,14 @@ final class CompareCommand implements Callable<Integer> {
         return present;
     }
 
-    private MeasureCommand.Plan plan(SystemType system) {
+    private MeasureCommand.Plan plan(SystemChoice system) {
         String data = out.resolve("data").toAbsolutePath().toString();
         Sizes sizes = isQuick ? QUICK : new Sizes(clients, warmSeconds, seconds, leases, growth, kills, samples, rate);
-        return new MeasureCommand.Plan(system, isQuick ? QUICK_WORKLOADS : workloads, sizes, data);
+        return new MeasureCommand.Plan(system.name(), isQuick ? QUICK_WORKLOADS : workloads, sizes, data);
     }
 
     /** Runs one round of one lock service in its own process. If it fails, the results until then are kept. */
-    private boolean measure(SystemType system, Path results) throws IOException, InterruptedException {
+    private boolean measure(SystemChoice system, Path results) throws IOException, InterruptedException {
         List<String> line = Servers.javaCommand(
                 "-Xmx2g",
                 "-Dholdfast.home=" + System.getProperty("holdfast.home", ""),
@@ -210,7 +226,7 @@ final class CompareCommand implements Callable<Integer> {
         }
         int code = process.waitFor();
         if (code != 0) {
-            System.err.println("holdfast-bench: measuring " + system.id() + " ended with exit code " + code
+            System.err.println("holdfast-bench: measuring " + system.name() + " ended with exit code " + code
                     + "; the servers' logs are in " + out.resolve("data"));
         }
         return code == 0;

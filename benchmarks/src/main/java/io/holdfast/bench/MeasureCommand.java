@@ -5,7 +5,7 @@ import io.holdfast.bench.load.Sizes;
 import io.holdfast.bench.load.WorkloadRun;
 import io.holdfast.bench.report.JsonLines;
 import io.holdfast.bench.system.LockSystem;
-import io.holdfast.bench.system.SystemType;
+import io.holdfast.bench.system.SystemChoice;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -23,12 +23,12 @@ final class MeasureCommand implements Callable<Integer> {
     /**
      * The measurements of one process.
      *
-     * @param system the lock service
+     * @param system the lock service, as the command line names it
      * @param workloads the workloads, in this order
      * @param sizes the sizes of the workloads
      * @param folder the folder for the data of the servers
      */
-    record Plan(SystemType system, List<BenchWorkload> workloads, Sizes sizes, String folder) {}
+    record Plan(String system, List<BenchWorkload> workloads, Sizes sizes, String folder) {}
 
     @Parameters(index = "0", description = "The plan, as JSON.")
     private String plan = "";
@@ -37,12 +37,12 @@ final class MeasureCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         Plan todo = JsonLines.read(plan, Plan.class);
         PrintStream results = System.out;
-        LockSystem system = todo.system().in(Path.of(todo.folder()));
+        LockSystem system = SystemChoice.parse(todo.system()).in(Path.of(todo.folder()));
         Runtime.getRuntime().addShutdownHook(new Thread(system::stopOrWarn, "stop"));
         endWithParent();
         system.start();
         WorkloadRun load = new WorkloadRun(
-                todo.system().id(), system, todo.sizes(), result -> results.println(JsonLines.write(result)), () -> {});
+                todo.system(), system, todo.sizes(), result -> results.println(JsonLines.write(result)), () -> {});
         for (BenchWorkload workload : todo.workloads()) {
             if (workload.suits(system)) {
                 load.run(workload);

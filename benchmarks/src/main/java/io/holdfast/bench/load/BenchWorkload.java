@@ -72,6 +72,6 @@ public enum BenchWorkload {
 
     /** {@return whether a lock service has the features that this workload needs} */
     public boolean suits(LockSystem system) {
-        return needed.isInstance(system);
+        return needed.isInstance(system) && (this != ONE_LOCK || system.hasLocks());
     }
 }

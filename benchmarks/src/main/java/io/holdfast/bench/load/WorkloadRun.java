@@ -102,9 +102,11 @@ public final class WorkloadRun {
         try (ClosedLoop loop = pairs(HOT_CLIENTS, (caller, round) -> "w2/hot")) {
             warmUp();
             onMeasure.run();
+            EntryMeter entries = new EntryMeter(system);
             LoadInterval interval = loop.measure(sizes.seconds());
             Map<String, Double> figures = interval.figures("pairsPerSecond");
             figures.put("unfairness", interval.unfairness());
+            entries.addTo(figures, interval);
             tell(BenchWorkload.ONE_LOCK, HOT_CLIENTS, figures);
         }
     }
@@ -113,9 +115,12 @@ public final class WorkloadRun {
         try (ClosedLoop loop = pairs(clients, names)) {
             warmUp();
             onMeasure.run();
+            EntryMeter entries = new EntryMeter(system);
             CpuMeter cpu = new CpuMeter(system);
-            Map<String, Double> figures = loop.measure(sizes.seconds()).figures("pairsPerSecond");
+            LoadInterval interval = loop.measure(sizes.seconds());
+            Map<String, Double> figures = interval.figures("pairsPerSecond");
             cpu.addTo(figures);
+            entries.addTo(figures, interval);
             return figures;
         }
     }

@@ -8,6 +8,7 @@ import io.holdfast.bench.profile.LoadProfile.Measurement;
 import io.holdfast.bench.report.JsonLines;
 import io.holdfast.bench.report.ResultFormat;
 import io.holdfast.bench.system.LockSystem;
+import io.holdfast.bench.system.SystemChoice;
 import io.holdfast.bench.system.SystemType;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -102,7 +103,7 @@ public final class ProfileCommand implements Callable<Integer> {
     }
 
     private List<LoadProfile> profiles(SystemType type) throws Exception {
-        LockSystem system = type.in(out.resolve("data").toAbsolutePath());
+        LockSystem system = SystemChoice.of(type).in(out.resolve("data").toAbsolutePath());
         if (!(system instanceof LockSystem.Replicated replicated)) {
             throw new IllegalArgumentException(type + " cannot be profiled: only holdfast and holdfast-redis can");
         }

@@ -14,6 +14,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,11 +39,7 @@ final class Holdfast
                 LockSystem.Replicated,
                 LockSystem.Filling,
                 LockSystem.Crowded {
-    /** The {@code holdfast} command of this checkout. */
-    static final String LAUNCHER = Path.of(System.getProperty("holdfast.home", ""), "holdfast")
-            .toAbsolutePath()
-            .toString();
-
+    private static final List<String> NODES = List.of("n1", "n2", "n3");
     private static final String PORT = "17400";
 
     /** The ports of a node. {@code holdfast up} chooses them by their distance from the one for clients. */
@@ -65,6 +62,8 @@ final class Holdfast
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final Path folder;
+    private final Path launcher;
+    private final String settings;
     private @Nullable HoldfastClient client;
 
     /** The clients for further callers, by number from 1. */
@@ -72,14 +71,23 @@ final class Holdfast
 
     private String[] endpoints = {};
 
-    /** Prepares a cluster that the {@code holdfast} command starts. */
-    Holdfast(Path folder) {
+    /** Prepares a cluster that a {@code holdfast} command starts, with more lines in the configuration of each node. */
+    Holdfast(Path folder, Path launcher, String settings) {
         this.folder = folder;
+        this.launcher = launcher;
+        this.settings = settings;
     }
 
     @Override
     public void start() throws IOException, InterruptedException {
         JsonNode cluster = up("--fresh");
+        if (!settings.isEmpty()) {
+            var unused = run(List.of("down"));
+            for (String node : NODES) {
+                Files.writeString(folder.resolve(node).resolve("config.yaml"), settings, StandardOpenOption.APPEND);
+            }
+            cluster = up();
+        }
         endpoints = StreamSupport.stream(cluster.get("nodes").spliterator(), false)
                 .map(node -> node.get("endpoint").asText())
                 .toArray(String[]::new);
@@ -93,7 +101,7 @@ final class Holdfast
     }
 
     private String run(List<String> words) throws IOException, InterruptedException {
-        List<String> line = new ArrayList<>(List.of(LAUNCHER));
+        List<String> line = new ArrayList<>(List.of(launcher.toString()));
         line.addAll(words);
         line.addAll(List.of("--data", folder.toString()));
         ProcessBuilder command = new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT);
@@ -255,7 +263,7 @@ final class Holdfast
 
     @Override
     public List<ProcessHandle> servers() {
-        return List.of("n1", "n2", "n3").stream()
+        return NODES.stream()
                 .flatMap(id -> process(folder.resolve(id)).stream())
                 .toList();
     }

@@ -1,15 +1,14 @@
 package io.holdfast.bench.system;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 
 /** Holdfast with the same client as {@link Etcd}, connected to the etcd ports of all nodes. */
 final class HoldfastForEtcd extends EtcdLocks implements LockSystem.Replicated {
     private final Holdfast cluster;
 
-    HoldfastForEtcd(Path folder) {
-        this.cluster = new Holdfast(folder);
+    HoldfastForEtcd(Holdfast cluster) {
+        this.cluster = cluster;
     }
 
     @Override

@@ -6,7 +6,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 
@@ -21,8 +20,8 @@ final class HoldfastForHttp implements LockSystem, LockSystem.Replicated, LockSy
     private final Holdfast cluster;
     private String api = "";
 
-    HoldfastForHttp(Path folder) {
-        this.cluster = new Holdfast(folder);
+    HoldfastForHttp(Holdfast cluster) {
+        this.cluster = cluster;
     }
 
     @Override

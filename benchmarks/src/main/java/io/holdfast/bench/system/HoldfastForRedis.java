@@ -2,7 +2,6 @@ package io.holdfast.bench.system;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 
@@ -10,8 +9,8 @@ import java.util.concurrent.ExecutionException;
 final class HoldfastForRedis extends RedisLocks implements LockSystem.Replicated, LockSystem.Crowded {
     private final Holdfast cluster;
 
-    HoldfastForRedis(Path folder) {
-        this.cluster = new Holdfast(folder);
+    HoldfastForRedis(Holdfast cluster) {
+        this.cluster = cluster;
     }
 
     @Override

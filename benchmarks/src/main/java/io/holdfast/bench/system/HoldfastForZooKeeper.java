@@ -1,7 +1,6 @@
 package io.holdfast.bench.system;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 
 /** Holdfast with the same client as {@link ZooKeeper}, connected to the ZooKeeper ports of all nodes. */
@@ -9,8 +8,8 @@ final class HoldfastForZooKeeper implements LockSystem, LockSystem.Replicated {
     private final Holdfast cluster;
     private final CuratorLocks locks = new CuratorLocks();
 
-    HoldfastForZooKeeper(Path folder) {
-        this.cluster = new Holdfast(folder);
+    HoldfastForZooKeeper(Holdfast cluster) {
+        this.cluster = cluster;
     }
 
     @Override

@@ -20,10 +20,14 @@ final class HoldfastWithTls implements LockSystem {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Path folder;
+    private final String launcher;
+    private final String settings;
     private final Servers servers;
     private @Nullable HoldfastClient client;
 
-    HoldfastWithTls(Path folder) {
+    HoldfastWithTls(Path folder, Path launcher, String settings) {
+        this.launcher = launcher.toString();
+        this.settings = settings;
         this.folder = folder;
         this.servers = new Servers(folder);
     }
@@ -31,7 +35,7 @@ final class HoldfastWithTls implements LockSystem {
     @Override
     public void start() throws IOException, InterruptedException {
         servers.deleteData();
-        Process certificates = new ProcessBuilder(Holdfast.LAUNCHER, "certs", "127.0.0.1", "--dir", folder.toString())
+        Process certificates = new ProcessBuilder(launcher, "certs", "127.0.0.1", "--dir", folder.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(folder.resolve("certs.log").toFile())
                 .start();
@@ -46,8 +50,9 @@ final class HoldfastWithTls implements LockSystem {
             Path config = Files.writeString(
                     folder.resolve(id + ".yaml"),
                     "cluster: bench\nnode: " + id + "\ndata: " + id + "/data\nmembers:\n" + members
-                            + "tls: { certificate: 127.0.0.1.pem, key: 127.0.0.1.key, ca: ca.pem, raft: required }\n");
-            servers.start(id, List.of(Holdfast.LAUNCHER, "server", "--config", config.toString()));
+                            + "tls: { certificate: 127.0.0.1.pem, key: 127.0.0.1.key, ca: ca.pem, raft: required }\n"
+                            + settings);
+            servers.start(id, List.of(launcher, "server", "--config", config.toString()));
         }
         HoldfastClient connected = HoldfastClient.builder()
                 .endpoints(NODES.stream().map(HoldfastWithTls::endpoint).toList())

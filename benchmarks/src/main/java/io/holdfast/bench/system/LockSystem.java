@@ -16,6 +16,11 @@ public interface LockSystem {
         return Optional.empty();
     }
 
+    /** {@return whether callers that use the same name exclude each other} */
+    default boolean hasLocks() {
+        return true;
+    }
+
     /** Starts the servers without data, waits until they serve, and connects. */
     void start() throws Exception;
 

@@ -1,6 +1,5 @@
 package io.holdfast.bench.system;
 
-import java.nio.file.Path;
 import java.util.Locale;
 
 /** The lock services that are compared. */
@@ -26,29 +25,9 @@ public enum SystemType {
     /** One Redis server, with SET NX PX. */
     REDIS,
     /** The CP subsystem of Hazelcast. */
-    HAZELCAST;
-
-    /**
-     * {@return the lock service, which is not started yet}
-     *
-     * @param folder the folder for the data of all lock services
-     */
-    public LockSystem in(Path folder) {
-        Path own = folder.resolve(id());
-        return switch (this) {
-            case HOLDFAST -> new Holdfast(own);
-            case HOLDFAST_REDIS -> new HoldfastForRedis(own);
-            case HOLDFAST_ETCD -> new HoldfastForEtcd(own);
-            case HOLDFAST_ZOOKEEPER -> new HoldfastForZooKeeper(own);
-            case HOLDFAST_HTTP -> new HoldfastForHttp(own);
-            case HOLDFAST_TLS -> new HoldfastWithTls(own);
-            case ETCD -> new Etcd(own, /* usesTransactions= */ false);
-            case ETCD_TXN -> new Etcd(own, /* usesTransactions= */ true);
-            case ZOOKEEPER -> new ZooKeeper(own);
-            case REDIS -> new Redis(own);
-            case HAZELCAST -> new Hazelcast(own);
-        };
-    }
+    HAZELCAST,
+    /** The limit of this machine: three processes that only pass on and sync records. */
+    FLOOR;
 
     /** {@return whether it is Holdfast with another client or configuration than usual} */
     public boolean isVariant() {

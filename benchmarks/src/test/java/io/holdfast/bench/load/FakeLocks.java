@@ -7,10 +7,14 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Locks in this process. A test can make leases end too early, and can pause the service. */
-final class FakeLocks implements LockSystem, LockSystem.Leases {
+final class FakeLocks implements LockSystem, LockSystem.Leases, LockSystem.Replicated {
+    static final int ENTRIES_PER_LOCK = 1_000;
+
     private final Map<String, Semaphore> locks = new ConcurrentHashMap<>();
+    private final AtomicLong entries = new AtomicLong();
     private final long earlyMillis;
 
     // Nobody is served before that moment, by the nanoTime clock.
@@ -40,6 +44,7 @@ final class FakeLocks implements LockSystem, LockSystem.Leases {
 
             @Override
             public void release(String name, Object hold) {
+                entries.addAndGet(ENTRIES_PER_LOCK);
                 lock(name).release();
             }
         };
@@ -63,6 +68,11 @@ final class FakeLocks implements LockSystem, LockSystem.Leases {
     @Override
     public Lost keep(int count, int ttlSeconds) {
         return () -> 0;
+    }
+
+    @Override
+    public long entries() {
+        return entries.get();
     }
 
     @Override
