@@ -87,6 +87,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     /** The heap of a decoded request that waits, without its bytes. */
     private static final int REQUEST_BYTES = 1 << 10;
 
+    /** Each connection has room for a renewal, whatever the others send (invariant I8). */
+    private static final int ALWAYS_HELD_BYTES = 4 << 10;
+
     /** How long a request can wait for a lock or for events after the client has closed its sending side. */
     private static final int HALF_CLOSED_MILLIS = 500;
 
@@ -170,7 +173,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     private void hold(int bytes) {
         heldBytes += bytes;
-        if (site.heldBytes().addAndGet(bytes) > site.maxHeldBytes()) {
+        if (site.heldBytes().addAndGet(bytes) > site.maxHeldBytes() && heldBytes > ALWAYS_HELD_BYTES) {
             refuseAndClose(new ProblemDetails(
                     HttpResponseStatus.SERVICE_UNAVAILABLE,
                     ErrorReason.OVERLOADED.name(),

@@ -245,6 +245,15 @@ class HttpDoorTest {
             senders.add(connect());
             senders.getLast().getOutputStream().write(part);
         }
+        await().until(() -> {
+            int answered = 0;
+            for (Socket sender : senders) {
+                answered += sender.getInputStream().available();
+            }
+            return answered > 0;
+        });
+        assertThat(get("/livez")).as("a small request, such as a renewal").startsWith("HTTP/1.1 200 ");
+
         int refused = 0;
         for (Socket sender : senders) {
             String answer = new String(sender.getInputStream().readAllBytes(), UTF_8);
