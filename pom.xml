@@ -881,6 +881,7 @@
             <exclude>io/holdfast/v1/**</exclude>
             <exclude>io/holdfast/log/v1/**</exclude>
             <exclude>io/holdfast/etcd/v1/**</exclude>
+            <exclude>io/holdfast/internal/v1/**</exclude>
           </excludes>
         </configuration>
         <executions>

@@ -297,3 +297,8 @@ zookeeper:
   # held for its timeout.
   # Default: 40s. Allowed: 2s to 1h.
   max-session-timeout: 40s
+  # How this node answers the reads of ZooKeeper clients. linearizable: with all changes that any client has seen.
+  # local: from its own copy, as ZooKeeper does. That is faster, and a client sees its own changes and never an older
+  # state than before, but it needs sync to see the latest changes of others.
+  # Default: linearizable. Allowed: linearizable or local.
+  reads: linearizable

@@ -123,6 +123,10 @@
       </resource>
     </resources>
     <plugins>
+      <plugin>
+        <groupId>io.github.ascopes</groupId>
+        <artifactId>protobuf-maven-plugin</artifactId>
+      </plugin>
       <!-- GeneratedClientIT runs it in a process of its own, because it contains other versions of our libraries. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -54,6 +55,9 @@ public final class LockTable {
     private final LockHistory lockHistory;
     private final DeadlockDetector deadlocks;
     private final CommandLevels commandLevels;
+
+    /** The lease time of the present call of {@link #readAt}, or 0. It is no part of the state. */
+    private long readNanos;
 
     /**
      * Creates the empty table of a new cluster.
@@ -260,6 +264,28 @@ public final class LockTable {
     }
 
     /**
+     * Runs a query that sees the ages and remaining times of a later lease time. Changes nothing.
+     *
+     * @param <T> type of the result
+     * @param leaseTimeNanos the lease time, in ns; before {@link #nextDeadlineNanos}. An earlier one than
+     *     {@link #clockNanos} has no effect
+     * @param query reads this table
+     * @return its result
+     */
+    public <T> T readAt(long leaseTimeNanos, Function<LockTable, T> query) {
+        readNanos = leaseTimeNanos;
+        try {
+            return query.apply(this);
+        } finally {
+            readNanos = 0;
+        }
+    }
+
+    private long viewNanos() {
+        return Math.max(readNanos, state.clockNanos());
+    }
+
+    /**
      * {@return the next lease time at which something expires unless it is renewed, in ns; empty if nothing expires}
      */
     public OptionalLong nextDeadlineNanos() {
@@ -328,7 +354,7 @@ public final class LockTable {
      * @return the lock, or empty if nobody holds it or waits for it
      */
     public Optional<LockView> lock(LockName name, int maxWaiters) {
-        return Optional.ofNullable(state.lock(name)).map(lock -> lock.view(state.clockNanos(), maxWaiters));
+        return Optional.ofNullable(state.lock(name)).map(lock -> lock.view(viewNanos(), maxWaiters));
     }
 
     /**
@@ -340,13 +366,13 @@ public final class LockTable {
      */
     public TokenStatus checkToken(LockName name, FencingToken token) {
         Lock lock = state.lock(name);
-        Hold newest = lock == null ? null : lock.holders.newest(state.clockNanos());
+        Hold newest = lock == null ? null : lock.holders.newest(viewNanos());
         if (lock == null || newest == null) {
             return new TokenStatus.Free();
         }
         Hold hold = lock.holders.of(token);
-        return hold != null && !hold.isExpired(state.clockNanos())
-                ? new TokenStatus.Current(hold.view(state.clockNanos()))
+        return hold != null && !hold.isExpired(viewNanos())
+                ? new TokenStatus.Current(hold.view(viewNanos()))
                 : new TokenStatus.Stale(newest.token());
     }
 
@@ -383,7 +409,7 @@ public final class LockTable {
             if (found.size() >= maxLocks || !lock.name.value().startsWith(prefix)) {
                 break;
             }
-            found.add(lock.view(state.clockNanos(), maxWaiters));
+            found.add(lock.view(viewNanos(), maxWaiters));
         }
         return found;
     }
@@ -418,7 +444,7 @@ public final class LockTable {
             visitor.visit(
                     lock.name,
                     lock.queue.size(),
-                    oldest == null ? -1 : Math.max(0, state.clockNanos() - oldest.grantedAtNanos));
+                    oldest == null ? -1 : Math.max(0, viewNanos() - oldest.grantedAtNanos));
             if (++visited == maxLocks) {
                 return Optional.of(lock.name);
             }
@@ -433,7 +459,7 @@ public final class LockTable {
      * @return the session, or empty if it does not exist
      */
     public Optional<SessionView> session(SessionId id) {
-        return Optional.ofNullable(state.sessions.get(id)).map(session -> session.view(state.clockNanos()));
+        return Optional.ofNullable(state.sessions.get(id)).map(session -> session.view(viewNanos()));
     }
 
     /**
@@ -450,7 +476,7 @@ public final class LockTable {
                 .values()
                 .stream()
                 .limit(maxSessions)
-                .map(session -> session.view(state.clockNanos()))
+                .map(session -> session.view(viewNanos()))
                 .toList();
     }
 
@@ -462,7 +488,7 @@ public final class LockTable {
      * @return the session with its locks, or empty if it does not exist
      */
     public Optional<SessionLocksView> sessionLocks(SessionId id, int maxEach) {
-        return Optional.ofNullable(state.sessions.get(id)).map(it -> it.viewWithLocks(state.clockNanos(), maxEach));
+        return Optional.ofNullable(state.sessions.get(id)).map(it -> it.viewWithLocks(viewNanos(), maxEach));
     }
 
     /**
@@ -474,8 +500,7 @@ public final class LockTable {
      * @return its position and the waiters ahead of it, or empty if it does not wait for the lock
      */
     public Optional<WaitExplanation> explainWait(LockName name, LeaseOwner owner, int maxAhead) {
-        return Optional.ofNullable(state.lock(name))
-                .flatMap(lock -> lock.explainWait(owner, state.clockNanos(), maxAhead));
+        return Optional.ofNullable(state.lock(name)).flatMap(lock -> lock.explainWait(owner, viewNanos(), maxAhead));
     }
 
     /**

@@ -67,9 +67,20 @@ public interface DoorClient {
     }
 
     /**
+     * Answers a command from the state of this node with {@link io.holdfast.core.keyspace.HostedKeyspace#query}, without
+     * a log entry. The replies to the reads of a connection are in their order, and {@linkplain #replyInLogOrder in log
+     * order}. They have no order with commands that are still under way. Needs feature level 9.
+     *
+     * @param command as for {@link #submit}
+     * @param isLinearizable whether the state must contain everything that any node has answered before this call
+     * @param reply as for {@link #submit}
+     */
+    void read(Function<DoorCaller, Bytes> command, boolean isLinearizable, CompletableFuture<Bytes> reply);
+
+    /**
      * Delivers the replies to all later commands on the thread of {@link OpenDoor#onMessage}, in log order with the
      * messages: after those of their own command, and before those of any later one. A follower then replies only when
-     * it has applied the command itself, which takes some milliseconds more. A refusal can come on any thread.
+     * it has applied the command itself. A refusal can come on any thread.
      */
     void replyInLogOrder();
 

@@ -2,6 +2,7 @@ package io.holdfast.door;
 
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
@@ -13,6 +14,15 @@ public interface DoorContext {
 
     /** {@return the size of the largest encoded command that fits into a log entry} */
     int maxCommandBytes();
+
+    /** {@return the feature level in the state of this node} */
+    int featureLevel();
+
+    /**
+     * {@return a number that no fencing token since the last restore is below, and all earlier ones are} It is 0 if the
+     * cluster was never restored, and empty while this node does not know that.
+     */
+    OptionalLong firstToken();
 
     /** {@return the members of the cluster and their health} */
     DoorCluster cluster();

@@ -23,6 +23,11 @@ public interface OpenDoor {
         return false;
     }
 
+    /** {@return whether any client watches for changes} The leader then reports commits at once. Must be quick. */
+    default boolean hasWatchers() {
+        return hasSubscribers();
+    }
+
     /** Receives each message that the keyspace has published, in log order, on a thread of this door. */
     default void onMessage(Bytes message) {}
 

@@ -48,13 +48,17 @@ class DeposedLeaderIT {
         int answered = 0;
         int rounds = Rounds.orElse(2);
         for (int round = 0; round < rounds; round++) {
-            answered += round(cluster);
+            answered += round(cluster, round % 2 == 1);
         }
         System.out.printf("%d rounds, %d answers of deposed leaders, none stale%n", rounds, answered);
     }
 
-    /** {@return how many answers the old leader gave} */
-    private static int round(RealCluster cluster) throws Exception {
+    /**
+     * {@return how many answers the old leader gave}
+     *
+     * @param isHeld whether the old leader knows a holder. Without leases, it needs no tick, and relies on heartbeats
+     */
+    private static int round(RealCluster cluster, boolean isHeld) throws Exception {
         NodeProcess old = cluster.leader();
         List<WireConnection> others =
                 cluster.followers().stream().map(NodeProcess::wire).toList();
@@ -64,9 +68,16 @@ class DeposedLeaderIT {
         // A stale read would repeat this earlier answer.
         assertThat(tokens(get(old, name))).containsExactly(overtaken.token());
 
+        if (!isHeld) {
+            client.send(client.releaseOf(overtaken));
+            assertThat(get(old, name)).isEmpty();
+        }
+
         old.pause();
         await().until(() -> cluster.presentLeader().isPresent());
-        client.send(client.releaseOf(overtaken));
+        if (isHeld) {
+            client.send(client.releaseOf(overtaken));
+        }
         WireGrant present = client.mustAcquire(client.request(name, TTL, Duration.ZERO));
 
         AtomicBoolean isOver = new AtomicBoolean();

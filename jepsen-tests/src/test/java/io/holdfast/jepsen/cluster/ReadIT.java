@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
-import io.holdfast.jepsen.support.Background;
 import io.holdfast.jepsen.support.Names;
 import io.holdfast.jepsen.support.OnSharedCluster;
 import io.holdfast.jepsen.wire.WireClient;
@@ -13,9 +12,7 @@ import io.holdfast.jepsen.wire.WireGrant;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GetLockResponse;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Tests the consistency of reads on real nodes. */
@@ -41,17 +38,20 @@ class ReadIT {
     }
 
     @Test
-    void concurrent_reads_share_log_entries(RealCluster cluster) {
+    void reads_write_no_log_entries(RealCluster cluster) {
         NodeProcess leader = cluster.leader();
-        get(leader, "x", false);
+        long start = System.nanoTime();
         long before = leader.status().orElseThrow().getAppliedIndex();
-        List<CompletableFuture<GetLockResponse>> reads = new ArrayList<>();
-        for (int i = 0; i < 500; i++) {
-            reads.add(Background.run(() -> get(leader, "x", false)));
+
+        for (int i = 0; i < 200; i++) {
+            get(cluster.nodes().get(i % cluster.nodes().size()), "x", false);
         }
-        reads.forEach(CompletableFuture::join);
-        long entries = leader.status().orElseThrow().getAppliedIndex() - before;
-        assertThat(entries).as("entries for 500 reads").isBetween(1L, 250L);
+
+        // Leases of earlier tests cause a tick each second, and one when they end.
+        long ticks = Duration.ofNanos(System.nanoTime() - start).toSeconds() + 50;
+        assertThat(leader.status().orElseThrow().getAppliedIndex() - before)
+                .as("entries for 200 reads")
+                .isLessThan(ticks);
     }
 
     @Test

@@ -125,6 +125,32 @@ class ZooKeeperClientsIT {
     }
 
     @Test
+    void a_free_lock_costs_two_entries_and_a_read_at_any_node_shows_it() throws Exception {
+        List<CuratorFramework> clients = new ArrayList<>();
+        for (NodeProcess node : cluster.nodes()) {
+            clients.add(curator(address(node)));
+        }
+        clients.getFirst().create().forPath("/counted");
+        int locks = 90;
+        long start = System.nanoTime();
+        long before = cluster.leader().status().orElseThrow().getAppliedIndex();
+
+        for (int i = 0; i < locks; i++) {
+            InterProcessMutex lock = new InterProcessMutex(clients.get(i % 3), "/counted");
+            CuratorFramework other = clients.get((i + 1) % 3);
+            lock.acquire();
+            assertThat(other.getChildren().forPath("/counted")).hasSize(1);
+            lock.release();
+            assertThat(other.getChildren().forPath("/counted")).isEmpty();
+        }
+
+        // Each node renews sessions at most four times a second, and the leader adds ticks.
+        long others = 13 * Duration.ofNanos(System.nanoTime() - start).toSeconds() + locks / 2;
+        assertThat(cluster.leader().status().orElseThrow().getAppliedIndex() - before)
+                .isBetween(2L * locks, 2L * locks + others);
+    }
+
+    @Test
     void a_holder_keeps_its_lock_when_its_node_or_the_leader_is_killed() throws Exception {
         // Its node is a follower at first. Afterwards it can only be at the leader.
         NodeProcess follower = cluster.followers().getFirst();

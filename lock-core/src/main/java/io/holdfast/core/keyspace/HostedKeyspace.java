@@ -30,6 +30,18 @@ public interface HostedKeyspace {
     Outcome.KeyspaceReply execute(long leaseTimeNanos, Bytes command, Budget budget);
 
     /**
+     * Answers a command that only reads, on one node and outside the log. Changes nothing.
+     *
+     * @param leaseTimeNanos the lease time of the last entry
+     * @param command the encoded command
+     * @param budget as for {@link #execute}
+     * @return the encoded reply
+     */
+    default Bytes query(long leaseTimeNanos, Bytes command, Budget budget) {
+        throw new UnsupportedOperationException("the reads of this keyspace are commands in the log");
+    }
+
+    /**
      * Tells whether a command looks like the renewal or release of a lock by its holder. Such commands have priority
      * under overload. Changes nothing, and takes little time.
      *

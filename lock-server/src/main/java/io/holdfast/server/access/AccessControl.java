@@ -19,6 +19,7 @@ import io.holdfast.server.net.ClientLimits;
 import io.holdfast.v1.ErrorReason;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -298,6 +299,12 @@ public final class AccessControl {
                 ? withoutCredentials().orElseThrow(AccessControl::noCredentials)
                 : admission.confirm();
         return CallOptions.DEFAULT.withOption(FORWARDING, new Forwarding(caller, revision));
+    }
+
+    /** {@return a value that is equal for two calls to which {@link #nodeCredentials} adds the same headers} */
+    public Object credentialsOf(CallOptions options) {
+        return List.of(
+                Optional.ofNullable(options.getOption(FORWARDING)), tokens.map(AccessTokens::own), policy.nodeSecret());
     }
 
     /** {@return an interceptor that proves to other nodes that a call comes from a node} */

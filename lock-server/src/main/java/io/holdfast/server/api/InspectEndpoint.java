@@ -185,7 +185,7 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
 
     @Override
     public void getPastHolders(GetPastHoldersRequest request, StreamObserver<GetPastHoldersResponse> out) {
-        router.read(
+        router.readAfterTick(
                 InspectServiceGrpc.getGetPastHoldersMethod(), request, out, InspectEndpoint::query, this::pastHolders);
     }
 

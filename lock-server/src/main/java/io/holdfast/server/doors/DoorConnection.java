@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,8 @@ final class DoorConnection implements DoorClient {
     private final ConnectionLimits limits;
     private final int maxCommandBytes;
     private final OrderedCommands commands;
+    private final KeyspaceReads reads;
+    private KeyspaceReads.@Nullable OfConnection ownReads;
 
     /** Stands for the connection, which all forks share. */
     private final Object connection;
@@ -49,12 +52,14 @@ final class DoorConnection implements DoorClient {
 
     DoorConnection(
             DoorEndpoint endpoint,
+            KeyspaceReads reads,
             AccessControl access,
             SocketAddress address,
             ConnectionLimits limits,
             int maxCommandBytes,
             Object connection) {
         this.endpoint = endpoint;
+        this.reads = reads;
         this.access = access;
         this.address = address;
         this.limits = limits;
@@ -66,7 +71,7 @@ final class DoorConnection implements DoorClient {
 
     @Override
     public DoorClient fork() {
-        return new DoorConnection(endpoint, access, address, limits, maxCommandBytes, connection);
+        return new DoorConnection(endpoint, reads, access, address, limits, maxCommandBytes, connection);
     }
 
     @Override
@@ -155,6 +160,26 @@ final class DoorConnection implements DoorClient {
     @Override
     public void submit(
             Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock, CompletableFuture<Bytes> reply) {
+        ifAllowed(
+                command,
+                keepsOrReturnsLock,
+                reply,
+                (encoded, admission) -> commands.submit(encoded, admission, isInLogOrder, reply));
+    }
+
+    @Override
+    public void read(Function<DoorCaller, Bytes> command, boolean isLinearizable, CompletableFuture<Bytes> reply) {
+        KeyspaceReads.OfConnection own = ownReads == null ? reads.new OfConnection(limits.buffers()) : ownReads;
+        ownReads = own;
+        ifAllowed(command, false, reply, (encoded, admission) -> own.add(encoded, admission, isLinearizable, reply));
+    }
+
+    /** Passes on the encoded command with its admission, or else replies with a refusal. */
+    private void ifAllowed(
+            Function<DoorCaller, Bytes> command,
+            boolean keepsOrReturnsLock,
+            CompletableFuture<Bytes> reply,
+            BiConsumer<Bytes, Context> execute) {
         Optional<Caller> caller = credentials.get();
         if (caller.isEmpty()) {
             reply.complete(
@@ -184,7 +209,7 @@ final class DoorConnection implements DoorClient {
         if (encoded.length() > maxCommandBytes) {
             reply.complete(refuse(Refusal.OVER_LIMIT, "command too large: at most " + maxCommandBytes + " bytes"));
         } else {
-            commands.submit(encoded, sender.admission, isInLogOrder, reply);
+            execute.accept(encoded, sender.admission);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.holdfast.server.doors;
 
 import com.google.protobuf.ListValue;
+import com.google.protobuf.Message;
 import com.google.protobuf.Value;
 import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
@@ -8,14 +9,16 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.ConnectionBuffers;
-import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.door.FrontDoor;
+import io.holdfast.internal.v1.DoorCommands;
+import io.holdfast.internal.v1.DoorOutcomes;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.ReplicatedStore;
@@ -33,7 +36,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -46,13 +52,20 @@ public final class DoorEndpoint implements BindableService, CommandPath {
     /** How the names of the services of all doors begin. */
     public static final String SERVICE_PREFIX = "holdfast.internal.";
 
-    /** The limit for the replies to forwarded commands, which wait until the last command of their call has run. */
+    /**
+     * The leader sends replies of at most this size for one call. A follower takes further ones from
+     * {@link LocalReplies}, so that they do not delay the replies to its other clients (invariant I8).
+     */
+    static final int MAX_REPLY_BYTES = 16 << 10;
+
+    /** The limit for replies as {@link ValueCommands}, which wait until the last command of their call has run. */
     private static final long MAX_COLLECTED_BYTES = 16L << 20;
 
     private final ConnectionBuffers collected = new ConnectionBuffers(MAX_COLLECTED_BYTES);
     private final FrontDoor door;
+    private final MethodDescriptor<DoorCommands, DoorOutcomes> submit;
 
-    /** The request is a list of {@link ForwardedCommands}, the response the list of their outcomes. */
+    /** The request is a list of {@link ValueCommands}, the response the list of their outcomes. */
     private final MethodDescriptor<ListValue, ListValue> execute;
 
     private final ReplicatedStore store;
@@ -64,15 +77,19 @@ public final class DoorEndpoint implements BindableService, CommandPath {
         String name = door.name();
         String service = SERVICE_PREFIX + Character.toUpperCase(name.charAt(0)) + name.substring(1) + "Service";
         this.door = door;
-        this.execute = MethodDescriptor.newBuilder(
-                        ProtoUtils.marshaller(ListValue.getDefaultInstance()),
-                        ProtoUtils.marshaller(ListValue.getDefaultInstance()))
-                .setType(MethodDescriptor.MethodType.UNARY)
-                .setFullMethodName(MethodDescriptor.generateFullMethodName(service, "Execute"))
-                .build();
+        this.submit = method(service, "Submit", DoorCommands.getDefaultInstance(), DoorOutcomes.getDefaultInstance());
+        this.execute = method(service, "Execute", ListValue.getDefaultInstance(), ListValue.getDefaultInstance());
         this.store = store;
         this.router = router;
         this.timer = timer;
+    }
+
+    private static <Q extends Message, A extends Message> MethodDescriptor<Q, A> method(
+            String service, String name, Q request, A response) {
+        return MethodDescriptor.newBuilder(ProtoUtils.marshaller(request), ProtoUtils.marshaller(response))
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName(MethodDescriptor.generateFullMethodName(service, name))
+                .build();
     }
 
     @Override
@@ -83,7 +100,8 @@ public final class DoorEndpoint implements BindableService, CommandPath {
     @Override
     public ServerServiceDefinition bindService() {
         return ServerServiceDefinition.builder(Objects.requireNonNull(execute.getServiceName()))
-                .addMethod(execute, ServerCalls.asyncUnaryCall(this::route))
+                .addMethod(submit, ServerCalls.asyncUnaryCall(this::routeTyped))
+                .addMethod(execute, ServerCalls.asyncUnaryCall(this::routeValues))
                 .build();
     }
 
@@ -139,6 +157,15 @@ public final class DoorEndpoint implements BindableService, CommandPath {
                 .value();
     }
 
+    /** {@return the state of this node} No entry is applied during the query. */
+    <T> T readTable(Function<LockTable, T> query) {
+        return store.readStale(query).value();
+    }
+
+    int featureLevel() {
+        return store.featureLevel().value();
+    }
+
     /** {@return whether a command renews or releases a lock, as far as the state of this node shows} */
     boolean isFromHolder(Bytes command) {
         return store.readStale(table -> table.isFromHolder(onKeyspace(command))).value();
@@ -155,67 +182,119 @@ public final class DoorEndpoint implements BindableService, CommandPath {
 
     @Override
     public CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> commands) {
-        CompletableFuture<List<Outcome>> replies = new CompletableFuture<>();
-        route(list(commands.stream().map(ForwardedCommands::encode)), new StreamObserver<>() {
-            @Override
-            public void onNext(ListValue response) {
-                replies.complete(response.getValuesList().stream()
-                        .map(ForwardedCommands::decodeOutcome)
-                        .toList());
-            }
-
-            @Override
-            public void onError(Throwable failure) {
-                replies.completeExceptionally(failure);
-            }
-
-            @Override
-            public void onCompleted() {}
-        });
-        return replies;
+        if (featureLevel() >= FeatureLevel.CLOSED_GATES) {
+            return send(commands).thenApply(TypedCommands::decodeOutcomes);
+        }
+        Response<ListValue> response = new Response<>();
+        routeValues(list(commands.stream().map(ValueCommands::encode)), response);
+        return response.value.thenApply(outcomes -> outcomes.getValuesList().stream()
+                .map(ValueCommands::decodeOutcome)
+                .toList());
     }
 
-    private void route(ListValue request, StreamObserver<ListValue> out) {
+    /**
+     * {@return a log index that contains everything that any node has answered before this call} The leader writes no
+     * entry for it. Needs {@link FeatureLevel#CLOSED_GATES}.
+     */
+    CompletionStage<Long> readIndex() {
+        return send(List.of()).thenApply(DoorOutcomes::getAppliedIndex);
+    }
+
+    private CompletionStage<DoorOutcomes> send(List<Command.OnKeyspace> commands) {
+        Response<DoorOutcomes> response = new Response<>();
+        router.routeOnStream(submit, TypedCommands.encodeCommands(commands), response, operation(commands));
+        return response.value;
+    }
+
+    private static final class Response<A> implements StreamObserver<A> {
+        final CompletableFuture<A> value = new CompletableFuture<>();
+
+        @Override
+        public void onNext(A response) {
+            value.complete(response);
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            value.completeExceptionally(failure);
+        }
+
+        @Override
+        public void onCompleted() {}
+    }
+
+    private void routeTyped(DoorCommands request, StreamObserver<DoorOutcomes> out) {
+        router.route(
+                submit,
+                request,
+                out,
+                () -> operation(checked(
+                        () -> TypedCommands.decodeCommands(door.keyspace().id(), request))));
+    }
+
+    private LeaderRouter.Operation<DoorOutcomes> operation(List<Command.OnKeyspace> commands) {
+        if (commands.isEmpty()) {
+            return LeaderRouter.Operation.read(() -> store.read(LockTable::appliedIndex)
+                    .thenApply(index -> DoorOutcomes.newBuilder()
+                            .setAppliedIndex(index.value())
+                            .build()));
+        }
+        return LeaderRouter.Operation.write(() -> {
+            AtomicLong replyBytes = new AtomicLong();
+            return submitAll(
+                            commands,
+                            (command, outcome) -> command.request().isPresent()
+                                            && outcome instanceof Outcome.KeyspaceReply
+                                            && replyBytes.addAndGet(replyBytes(outcome)) > MAX_REPLY_BYTES
+                                    ? new Outcome.AlreadyAnswered()
+                                    : outcome)
+                    .thenApply(TypedCommands::encodeOutcomes);
+        });
+    }
+
+    private static int replyBytes(Outcome outcome) {
+        return outcome instanceof Outcome.KeyspaceReply it ? it.reply().length() : 0;
+    }
+
+    private void routeValues(ListValue request, StreamObserver<ListValue> out) {
         router.route(execute, request, out, () -> {
-            List<Command.OnKeyspace> commands = commands(request);
-            return LeaderRouter.Operation.write(() -> submit(commands));
+            List<Command.OnKeyspace> commands = checked(() -> request.getValuesList().stream()
+                    .map(it -> ValueCommands.decodeCommand(door.keyspace().id(), it))
+                    .toList());
+            return LeaderRouter.Operation.write(() -> {
+                ConnectionBuffers.Account account = collected.open(() -> {});
+                return submitAll(commands, (command, outcome) -> account.hold(outcome, replyBytes(outcome)))
+                        .thenApply(outcomes -> list(IntStream.range(0, outcomes.size())
+                                .mapToObj(i ->
+                                        reply(commands.get(i), outcomes.get(i).take()))))
+                        .whenComplete((response, failure) -> account.close());
+            });
         });
     }
 
-    private List<Command.OnKeyspace> commands(ListValue request) {
+    private List<Command.OnKeyspace> checked(Supplier<List<Command.OnKeyspace>> decode) {
         try {
-            return request.getValuesList().stream()
-                    .map(it -> ForwardedCommands.decodeCommand(door.keyspace().id(), it))
-                    .toList();
+            return decode.get();
         } catch (IllegalArgumentException e) {
             throw ApiException.because(
                     ErrorReason.INVALID_FIELD, "invalid " + door.protocol() + " command: " + e.getMessage());
         }
     }
 
-    private CompletionStage<ListValue> submit(List<Command.OnKeyspace> commands) {
-        // A connection has one call under way, so the call stands for the client.
-        ConnectionBuffers.Account account = collected.open(() -> {});
-        List<CompletableFuture<Counted<Outcome>>> answers = commands.stream()
-                .map(command -> store.submit(command, account)
-                        .thenApply(answer -> account.hold(
-                                answer.value(),
-                                answer.value() instanceof Outcome.KeyspaceReply it
-                                        ? it.reply().length()
-                                        : 0))
+    /** Executes commands in their order. The function says what is kept of each outcome until the last one has run. */
+    private <T> CompletionStage<List<T>> submitAll(
+            List<Command.OnKeyspace> commands, BiFunction<Command.OnKeyspace, Outcome, T> keep) {
+        Object client = new Object(); // a connection has one call under way, so the call stands for it
+        List<CompletableFuture<T>> answers = commands.stream()
+                .map(command -> store.submit(command, client)
+                        .thenApply(answer -> keep.apply(command, answer.value()))
                         .toCompletableFuture())
                 .toList();
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .handle((done, failure) -> {
                     if (failure == null) {
-                        try (account) {
-                            return list(IntStream.range(0, answers.size())
-                                    .mapToObj(i -> reply(
-                                            commands.get(i),
-                                            answers.get(i).join().take())));
-                        }
+                        return answers.stream().map(CompletableFuture::join).toList();
                     }
-                    account.close();
                     // The router repeats a request that had no effect. That must be true for each command.
                     for (CompletableFuture<?> answer : answers) {
                         if (!hadNoEffect(answer)) {
@@ -240,7 +319,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
                     NoAnswerException.Why.OUTCOME_UNKNOWN,
                     "the replies to forwarded commands have more than " + MAX_COLLECTED_BYTES + " bytes");
         }
-        return ForwardedCommands.encode(door, command, outcome.get());
+        return ValueCommands.encode(door, command, outcome.get());
     }
 
     private static ListValue list(Stream<Value> values) {

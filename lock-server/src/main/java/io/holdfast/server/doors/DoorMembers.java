@@ -7,6 +7,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ServerCalls;
+import io.holdfast.core.model.FencingToken;
 import io.holdfast.door.DoorCluster;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.server.config.ConfigKeys;
@@ -23,6 +24,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -197,6 +199,13 @@ public final class DoorMembers implements BindableService {
                                 .map(member -> new HostPort(member.client().host(), bind.port()))
                                 .findFirst())
                         .orElse(bind));
+    }
+
+    /** See {@link io.holdfast.door.DoorContext#firstToken}. */
+    OptionalLong firstToken() {
+        return cluster.clusterId().isEmpty()
+                ? OptionalLong.empty()
+                : OptionalLong.of(cluster.restoredIndex() * FencingToken.PER_ENTRY);
     }
 
     /** {@return the cluster as one door sees it} */

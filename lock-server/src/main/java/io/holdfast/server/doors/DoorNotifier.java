@@ -111,6 +111,12 @@ public final class DoorNotifier {
         }
     }
 
+    /** Delivers the reply to a read after the messages of all applied entries. No entry may be applied meanwhile. */
+    void replyInLogOrder(Counted<Bytes> reply, CompletableFuture<Bytes> client) {
+        undeliveredReplies.incrementAndGet();
+        deliverLater(List.of(new ReplyDelivery(reply, client)));
+    }
+
     /** Reports that the node continues from a snapshot and has skipped log entries. */
     public void onReplaced() {
         tell(opened::onMessagesLost);

@@ -1,5 +1,7 @@
 package io.holdfast.server.doors;
 
+import io.holdfast.core.command.Applied;
+import io.holdfast.core.command.Command;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.ConnectionBuffers;
@@ -34,10 +36,14 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -55,6 +61,9 @@ public final class DoorPort implements AutoCloseable {
     private final ServerBootstrap server;
     private final OpenDoor opened;
     private final DoorNotifier notifier;
+    private final LocalReplies localReplies;
+    private final ExecutorService readThread;
+    private final KeyspaceReads reads;
     private volatile @Nullable Channel listening;
 
     /**
@@ -67,7 +76,7 @@ public final class DoorPort implements AutoCloseable {
             throws IOException {
         FrontDoor door = endpoint.door();
         threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory(door.name(), true));
-        Services services = new Services(endpoint, config, members.of(door), threads, this::onMessageThread);
+        Services services = new Services(endpoint, config, members, members.of(door), threads, this::onMessageThread);
         try {
             opened = door.open(services);
         } catch (IOException e) {
@@ -84,6 +93,10 @@ public final class DoorPort implements AutoCloseable {
         Supplier<Progress> progress = () -> progress(endpoint, access, services.cluster());
         Duration leaderWait = config.get(ConfigKeys.LEADER_WAIT);
         notifier = new DoorNotifier(door, opened, endpoint.localReplies());
+        localReplies = endpoint.localReplies();
+        readThread =
+                Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-" + door.name() + "-reads", true));
+        reads = new KeyspaceReads(endpoint, notifier, readThread);
         server = new ServerBootstrap()
                 .group(threads)
                 .channelFactory(limited)
@@ -94,7 +107,13 @@ public final class DoorPort implements AutoCloseable {
                         tls.ifPresent(it -> client.pipeline().addLast(it.newHandler(client.alloc())));
                         CountedLimits limits = new CountedLimits(counts.account(client, buffers), counts);
                         DoorConnection connection = new DoorConnection(
-                                endpoint, access, client.remoteAddress(), limits, services.maxCommandBytes(), client);
+                                endpoint,
+                                reads,
+                                access,
+                                client.remoteAddress(),
+                                limits,
+                                services.maxCommandBytes(),
+                                client);
                         client.pipeline().addLast(new EarlyRequests(progress, limits, leaderWait));
                         opened.serve(client, connection);
                     }
@@ -113,8 +132,9 @@ public final class DoorPort implements AutoCloseable {
         return cluster.leaderId().isPresent() ? Progress.CATCHES_UP : Progress.SEEKS_LEADER;
     }
 
-    /** Starts to listen. The {@link #notifier} must get log entries before, so that no subscriber misses a message. */
+    /** Starts to listen. {@link #onApplied} must get log entries before, so that no subscriber misses a message. */
     public void listen(HostPort address) throws IOException {
+        reads.start();
         ChannelFuture bound = server.bind(address.host(), address.port()).awaitUninterruptibly();
         if (!bound.isSuccess()) {
             throw new IOException("cannot listen on " + address, bound.cause());
@@ -137,6 +157,7 @@ public final class DoorPort implements AutoCloseable {
     private record Services(
             DoorEndpoint endpoint,
             ServerConfig config,
+            DoorMembers members,
             DoorCluster cluster,
             ScheduledExecutorService timer,
             Executor messageThread)
@@ -168,6 +189,16 @@ public final class DoorPort implements AutoCloseable {
         }
 
         @Override
+        public int featureLevel() {
+            return endpoint.featureLevel();
+        }
+
+        @Override
+        public OptionalLong firstToken() {
+            return members.firstToken();
+        }
+
+        @Override
         public int maxCommandBytes() {
             return config.get(ConfigKeys.MAX_ENTRY_BYTES).intValue() - ENTRY_OVERHEAD;
         }
@@ -190,6 +221,23 @@ public final class DoorPort implements AutoCloseable {
         return threads;
     }
 
+    /** Tells the door about an applied log entry. */
+    public void onApplied(long index, List<Command> commands, Applied applied) {
+        notifier.onApplied(commands, applied);
+        reads.onApplied(index);
+    }
+
+    /** Tells the door that the node continues from a snapshot with this log index. */
+    public void onReplaced(long index) {
+        notifier.onReplaced();
+        reads.onApplied(index);
+    }
+
+    /** {@return whether a client waits for this node to apply further entries: with a reply, a read or a watch} */
+    public boolean awaitsCommits() {
+        return localReplies.isAwaited() || reads.isAwaited() || opened.hasWatchers();
+    }
+
     /** {@return what tells the door about applied log entries} */
     public DoorNotifier notifier() {
         return notifier;
@@ -199,6 +247,7 @@ public final class DoorPort implements AutoCloseable {
     @Override
     public void close() {
         notifier.close();
+        readThread.shutdownNow();
         threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
     }
 }

@@ -8,6 +8,7 @@ import io.holdfast.door.ConnectionBuffers.Counted;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalReplies {
     private final Map<RequestId, Expected> expected = new ConcurrentHashMap<>();
+    private final AtomicInteger inLogOrder = new AtomicInteger();
 
     /**
      * A command whose reply a client waits for.
@@ -50,11 +52,18 @@ final class LocalReplies {
     Expected expect(RequestId id, boolean isInLogOrder, Account buffers, CompletableFuture<Bytes> answer) {
         Expected waiting = new Expected(isInLogOrder, buffers, answer, new CompletableFuture<>());
         expected.put(id, waiting);
+        inLogOrder.addAndGet(isInLogOrder ? 1 : 0);
         var unused = answer.whenComplete((any, failure) -> {
             expected.remove(id);
+            inLogOrder.addAndGet(isInLogOrder ? -1 : 0);
             var unusedToo = waiting.kept.thenAccept(Counted::free);
         });
         return waiting;
+    }
+
+    /** {@return whether a client gets no reply before this node has applied its command} */
+    boolean isAwaited() {
+        return inLogOrder.get() > 0;
     }
 
     /** {@return who waits for the reply to a command; null if no client of this node does} */

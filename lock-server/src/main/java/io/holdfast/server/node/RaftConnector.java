@@ -169,6 +169,12 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     }
 
     @Override
+    public CompletableFuture<Boolean> confirmLeadership() {
+        RaftNode started = raft;
+        return started == null ? CompletableFuture.completedFuture(false) : started.confirmLeadership();
+    }
+
+    @Override
     public boolean isLeading() {
         Proposer created = proposer;
         return created != null && created.isLeading();
@@ -236,13 +242,18 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         Objects.requireNonNull(proposer).onApplied(entry, applied, table);
         watchers.onApplied(applied);
         keyspaceFailures.onApplied(table.appliedIndex(), entry.commands(), applied.outcomes());
-        doors.forEach(door -> door.notifier().onApplied(entry.commands(), applied));
+        doors.forEach(door -> door.onApplied(table.appliedIndex(), entry.commands(), applied));
         if (entry.commands().stream().anyMatch(AccessKeyspace::isChange)) {
             access.update(table);
         }
         metrics.replica().count(applied, table);
         memory = StoreMemory.of(table);
         conflicts = LockConflicts.of(table);
+    }
+
+    @Override
+    public boolean awaitsCommits() {
+        return watchers.watcherCount() > 0 || doors.stream().anyMatch(DoorPort::awaitsCommits);
     }
 
     @Override
@@ -260,7 +271,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
         conflicts = LockConflicts.of(table);
         metrics.replica().update(table);
         watchers.onReplaced(table);
-        doors.forEach(door -> door.notifier().onReplaced());
+        doors.forEach(door -> door.onReplaced(table.appliedIndex()));
         access.update(table);
     }
 

@@ -15,6 +15,14 @@ public interface EntryLog {
      */
     CompletableFuture<Fate> append(Entry entry);
 
+    /**
+     * Asks the other nodes whether this one still leads, without writing anything.
+     *
+     * @return true if no other leader has committed an entry that this node had not applied at the time of this call;
+     *     false or a failure if that is not certain. It need not complete without a majority
+     */
+    CompletableFuture<Boolean> confirmLeadership();
+
     /** The fate of an entry. */
     enum Fate {
         /** The entry is in the logs of a majority, and applied on this node. */

@@ -56,6 +56,11 @@ final class LeaseClock {
         return stampNanos;
     }
 
+    /** {@return the lease time that an entry would get now, in ns} */
+    long peek() {
+        return stampNanos + Math.clamp(nanoTime.getAsLong() - stampedAt, 0, maxStepNanos);
+    }
+
     /**
      * Returns the time until the next tick. A tick is due when a lease ends, and at least once in each interval, so
      * that a change of the leader loses at most that much lease time.

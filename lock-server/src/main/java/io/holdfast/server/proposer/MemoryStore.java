@@ -62,8 +62,8 @@ public final class MemoryStore implements ReplicatedStore {
         long startNanos = nanoTime.getAsLong();
         LongSupplier wallTimeMillis = () -> startMillis
                 + Duration.ofNanos(nanoTime.getAsLong() - startNanos).toMillis();
-        this.proposer =
-                new Proposer(CONFIG, this::append, new State(), nanoTime, wallTimeMillis, 1, Runnable::run, timer);
+        State state = new State();
+        this.proposer = new Proposer(CONFIG, state, state, nanoTime, wallTimeMillis, 1, Runnable::run, timer);
         proposer.onLeaderReady(1, table);
         var unused = submit(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
     }
@@ -81,6 +81,11 @@ public final class MemoryStore implements ReplicatedStore {
     @Override
     public <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query) {
         return worked(proposer.read(query));
+    }
+
+    @Override
+    public <T> CompletionStage<Answer<T>> readAfterTick(Function<LockTable, T> query) {
+        return worked(proposer.readAfterTick(query));
     }
 
     @Override
@@ -122,21 +127,28 @@ public final class MemoryStore implements ReplicatedStore {
         }
     }
 
-    private CompletableFuture<EntryLog.Fate> append(Entry entry) {
-        lock.lock();
-        try {
-            Position position = new Position(table.appliedIndex() + 1, entry.leaseTimeNanos(), entry.wallTimeMillis());
-            Applied applied = table.apply(position, entry.commands());
-            proposer.onApplied(entry, applied, table);
-            watchers.accept(applied);
-        } finally {
-            lock.unlock();
+    /** The table, as a log that commits each entry at once. */
+    private final class State implements EntryLog, Replica {
+        @Override
+        public CompletableFuture<Fate> append(Entry entry) {
+            lock.lock();
+            try {
+                Position position =
+                        new Position(table.appliedIndex() + 1, entry.leaseTimeNanos(), entry.wallTimeMillis());
+                Applied applied = table.apply(position, entry.commands());
+                proposer.onApplied(entry, applied, table);
+                watchers.accept(applied);
+            } finally {
+                lock.unlock();
+            }
+            return CompletableFuture.completedFuture(Fate.COMMITTED);
         }
-        return CompletableFuture.completedFuture(EntryLog.Fate.COMMITTED);
-    }
 
-    /** Reads of the table without a log entry. */
-    private final class State implements Replica {
+        @Override
+        public CompletableFuture<Boolean> confirmLeadership() {
+            return CompletableFuture.completedFuture(true);
+        }
+
         @Override
         public <T> T read(Function<LockTable, T> query) {
             lock.lock();

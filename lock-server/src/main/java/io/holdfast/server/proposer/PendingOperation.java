@@ -46,17 +46,21 @@ sealed interface PendingOperation {
      *
      * @param <T> type of the result
      * @param query reads the table
+     * @param needsEntry whether a round of heartbeats is not enough, see {@link ReplicatedStore#readAfterTick}
      * @param answer receives the result
      */
-    record Read<T>(Function<LockTable, T> query, CompletableFuture<Answer<T>> answer) implements PendingOperation {
+    record Read<T>(Function<LockTable, T> query, boolean needsEntry, CompletableFuture<Answer<T>> answer)
+            implements PendingOperation {
         /**
-         * Runs the query, on the thread that applies entries.
+         * Runs the query, while no entry is applied.
          *
+         * @param leaseTimeNanos see {@link LockTable#readAt}
          * @return delivers the result, on another thread
          */
-        Runnable answerFrom(LockTable table) {
+        Runnable answerFrom(LockTable table, long leaseTimeNanos) {
             try {
-                Answer<T> read = new Answer<>(query.apply(table), table.appliedIndex(), table.clockNanos());
+                Answer<T> read =
+                        new Answer<>(table.readAt(leaseTimeNanos, query), table.appliedIndex(), table.clockNanos());
                 return () -> answer.complete(read);
             } catch (RuntimeException e) {
                 // An error in a query must not stop the node.

@@ -27,6 +27,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +36,9 @@ import org.slf4j.LoggerFactory;
  * Creates the log entries of the leader: collects the commands of all connections while an entry is in flight, puts
  * them into the next one with the present lease time, and creates an entry without commands (a tick) when a lease is
  * due. See "The path of a request" and "Lease time" in {@code docs/architecture.md}.
+ *
+ * <p>If only reads wait and no tick is due, a <em>barrier</em> takes the place of the entry: a round of heartbeats that
+ * writes nothing. All earlier entries are applied by then, so the state contains whatever any node has answered.
  *
  * <p>Only one entry is in flight at a time. Several would not be faster, and Raft would not notice a lost majority
  * while its log is never idle. If an entry takes longer than the election timeout, its callers are told that the
@@ -59,6 +63,10 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private final Executor answers;
     private final WaitingAcquires waiting;
     private final Thread thread;
+
+    /** Causes a call of {@link #step} soon; null while the owner makes these calls unasked. */
+    private volatile @Nullable Runnable waker;
+
     private final AtomicLong undeliveredReadNanos = new AtomicLong();
 
     // The feature level never falls, so an old value refuses too many commands at most.
@@ -86,14 +94,20 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     /** The feature level of the cluster, what commands need, and the log position where this node saw the level. */
     private record Level(int value, CommandLevels needed, long appliedIndex, long leaseTimeNanos) {}
 
-    /** The entry under way, and the operations that it answers. */
+    /** The entry or barrier under way, and the operations that it answers. */
     private static final class InFlightEntry {
         final long proposalId;
         final long sinceNanos;
         final List<PendingOperation> batch;
+        final @Nullable Entry entry; // null for a barrier
         boolean isOverdue; // its callers have been told that the outcome is unknown
 
-        InFlightEntry(long proposalId, long sinceNanos, List<PendingOperation> batch) {
+        // Only for a barrier: the lease time that its reads see, and whether a majority has answered.
+        long readNanos;
+        boolean isConfirmed;
+
+        InFlightEntry(long proposalId, long sinceNanos, List<PendingOperation> batch, @Nullable Entry entry) {
+            this.entry = entry;
             this.proposalId = proposalId;
             this.sinceNanos = sinceNanos;
             this.batch = batch;
@@ -139,7 +153,17 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     /** Starts the thread that creates entries. */
     public void start() {
+        start(() -> LockSupport.unpark(thread));
         thread.start();
+    }
+
+    /**
+     * Starts without a thread, for a simulation.
+     *
+     * @param wake must cause a call of {@link #step} soon. It is called with a lock held
+     */
+    public void start(Runnable wake) {
+        waker = wake;
     }
 
     @Override
@@ -159,7 +183,16 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     @Override
     public <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query) {
-        PendingOperation.Read<T> read = new PendingOperation.Read<>(query, new CompletableFuture<>());
+        return read(query, false);
+    }
+
+    @Override
+    public <T> CompletionStage<Answer<T>> readAfterTick(Function<LockTable, T> query) {
+        return read(query, true);
+    }
+
+    private <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query, boolean needsEntry) {
+        PendingOperation.Read<T> read = new PendingOperation.Read<>(query, needsEntry, new CompletableFuture<>());
         enqueue(read);
         return read.answer();
     }
@@ -201,7 +234,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     private void enqueue(PendingOperation pending) {
         NoAnswerException refusal;
-        Entry entry = null;
+        InFlightEntry entry = null;
         lock.lock();
         try {
             refusal = refusal();
@@ -219,7 +252,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         if (refusal != null) {
             pending.fail(refusal);
         } else if (entry != null) {
-            append(entry);
+            send(entry);
         }
     }
 
@@ -227,14 +260,14 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
      * Starts a small entry that is due on the caller's thread, or else wakes the proposer's thread. Called with the
      * lock held.
      *
-     * @return the entry that the caller must append
+     * @return the entry that the caller must send
      */
-    private @Nullable Entry startOrWake() {
-        if (!wasLastEntrySmall || !inbox.hasAtMost(FEW, FEW_BYTES) || !thread.isAlive() || nanosToWait() > 0) {
+    private @Nullable InFlightEntry startOrWake() {
+        if (!wasLastEntrySmall || !inbox.hasAtMost(FEW, FEW_BYTES) || waker == null || nanosToWait() > 0) {
             wake();
             return null;
         }
-        Entry entry = startEntry();
+        InFlightEntry entry = startEntry();
         wakeIfLate();
         return entry;
     }
@@ -269,7 +302,10 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     }
 
     private void wake() {
-        LockSupport.unpark(thread);
+        Runnable wake = waker;
+        if (wake != null) {
+            wake.run();
+        }
     }
 
     /**
@@ -279,7 +315,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
      * @return the time until the next call, in ns, unless something arrives earlier
      */
     public long step() {
-        Entry entry;
+        InFlightEntry entry;
+        boolean isConfirmed;
         lock.lock();
         try {
             checkOverdue();
@@ -289,43 +326,64 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                 waitNanos = wait;
                 return wait;
             }
-            entry = startEntry();
+            isConfirmed = inFlight != null;
+            entry = inFlight == null ? startEntry() : inFlight;
         } finally {
             lock.unlock();
         }
-        append(entry);
+        if (isConfirmed) {
+            deliver(replica.read(table -> endBarrier(entry.proposalId, table)));
+        } else {
+            send(entry);
+        }
         return 0;
     }
 
     /** Called with the lock held. */
-    private Entry startEntry() {
-        InFlightEntry next = new InFlightEntry(++lastProposalId, nanoTime.getAsLong(), inbox.takeBatch());
+    private InFlightEntry startEntry() {
+        LeaseClock leases = Objects.requireNonNull(clock);
+        List<PendingOperation> batch = inbox.takeBatch();
+        long leaseTimeNanos = leases.peek();
+        boolean isBarrier = !batch.isEmpty()
+                && batch.stream().allMatch(it -> it instanceof PendingOperation.Read<?> read && !read.needsEntry())
+                && leaseTimeNanos < nextDeadlineNanos.orElse(Long.MAX_VALUE)
+                && nanosUntilTick(leases) > 0;
+        long id = ++lastProposalId;
+        Entry entry = isBarrier
+                ? null
+                : new Entry(
+                        id,
+                        leases.stamp(),
+                        level.value < FeatureLevel.WALL_TIMES ? 0 : Math.max(0, wallTimeMillis.getAsLong()),
+                        commands(batch));
+        InFlightEntry next = new InFlightEntry(id, nanoTime.getAsLong(), batch, entry);
+        next.readNanos = leaseTimeNanos;
         inFlight = next;
         isAppending = true;
-        wasLastEntrySmall = next.batch.size() <= FEW;
-        return new Entry(
-                next.proposalId,
-                Objects.requireNonNull(clock).stamp(),
-                level.value < FeatureLevel.WALL_TIMES ? 0 : Math.max(0, wallTimeMillis.getAsLong()),
-                commands(next.batch));
+        wasLastEntrySmall = batch.size() <= FEW;
+        return next;
     }
 
     /** {@return the time until the next entry; 0 if it is due. Called with the lock held} */
     private long nanosToWait() {
         long now = nanoTime.getAsLong();
         if (inFlight != null) {
+            if (inFlight.isConfirmed) {
+                return 0;
+            }
             long untilOverdue = config.watchdog().toNanos() - (now - inFlight.sinceNanos);
             return inFlight.isOverdue ? Long.MAX_VALUE : Math.max(1, untilOverdue);
         }
         if (clock == null || isAppending) {
             return Long.MAX_VALUE;
         }
-        if (!inbox.isEmpty()) {
-            return inbox.nanosToWait(now);
-        }
+        return inbox.isEmpty() ? nanosUntilTick(clock) : inbox.nanosToWait(now);
+    }
+
+    private long nanosUntilTick(LeaseClock leases) {
         return nextDeadlineNanos.isEmpty()
                 ? Long.MAX_VALUE
-                : clock.nanosUntilTick(
+                : leases.nanosUntilTick(
                         nextDeadlineNanos.getAsLong(), config.tickMaxInterval().toNanos());
     }
 
@@ -339,6 +397,73 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         return commands;
     }
 
+    private void send(InFlightEntry started) {
+        if (started.entry == null) {
+            confirmLeadership(started.proposalId);
+        } else {
+            append(started.entry);
+        }
+    }
+
+    private void confirmLeadership(long proposalId) {
+        CompletableFuture<Boolean> isLeader;
+        try {
+            isLeader = log.confirmLeadership();
+        } catch (RuntimeException e) {
+            LOG.error("The log failed to confirm that this node leads", e);
+            isLeader = CompletableFuture.completedFuture(false);
+        } finally {
+            endAppending();
+        }
+        var unused = isLeader.whenComplete((isConfirmed, error) -> {
+            if (error == null && isConfirmed) {
+                confirmed(proposalId);
+            } else {
+                failInFlight(
+                        proposalId, () -> new NoAnswerException(Why.NOT_LEADER, "this node is no longer the leader"));
+            }
+        });
+    }
+
+    /** Leaves the reads to the proposer's thread, because the thread of the caller sends heartbeats. */
+    private void confirmed(long proposalId) {
+        lock.lock();
+        try {
+            if (inFlight != null && inFlight.proposalId == proposalId) {
+                inFlight.isConfirmed = true;
+                wake();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** {@return the answers to the reads of a confirmed barrier} */
+    private List<Runnable> endBarrier(long proposalId, LockTable table) {
+        InFlightEntry barrier = takeInFlight(proposalId);
+        List<Runnable> deliveries = new ArrayList<>();
+        if (barrier != null && !barrier.isOverdue) {
+            for (PendingOperation read : barrier.batch) {
+                deliveries.add(answerOrPostpone((PendingOperation.Read<?>) read, table, barrier.readNanos));
+            }
+        }
+        return deliveries;
+    }
+
+    private void deliver(List<Runnable> deliveries) {
+        if (!deliveries.isEmpty()) {
+            answers.execute(() -> deliveries.forEach(Runnable::run));
+        }
+    }
+
+    /** Fails the operations of an entry or barrier, unless it has ended already. */
+    private void failInFlight(long proposalId, Supplier<NoAnswerException> failure) {
+        InFlightEntry entry = takeInFlight(proposalId);
+        if (entry != null) {
+            answers.execute(() -> entry.fail(failure.get()));
+        }
+    }
+
     private void append(Entry entry) {
         CompletableFuture<Fate> fate;
         try {
@@ -349,16 +474,12 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         } finally {
             endAppending();
         }
-        var unused = fate.whenComplete((end, error) -> {
-            // A committed entry was already taken by onApplied.
-            InFlightEntry entryWithoutAnswer = takeInFlight(entry.proposalId());
-            if (entryWithoutAnswer != null) {
-                NoAnswerException failure = error == null && end == Fate.REFUSED
+        // A committed entry was already taken by onApplied.
+        var unused = fate.whenComplete((end, error) -> failInFlight(
+                entry.proposalId(),
+                () -> error == null && end == Fate.REFUSED
                         ? new NoAnswerException(Why.NOT_LEADER, "the leader changed before the command was in the log")
-                        : leadershipLost();
-                answers.execute(() -> entryWithoutAnswer.fail(failure));
-            }
-        });
+                        : leadershipLost()));
     }
 
     private void endAppending() {
@@ -406,6 +527,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         InFlightEntry entry = inFlight;
         if (entry == null
                 || entry.isOverdue
+                || entry.isConfirmed
                 || nanoTime.getAsLong() - entry.sinceNanos < config.watchdog().toNanos()) {
             return;
         }
@@ -455,6 +577,9 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         try {
             nextDeadlineNanos = table.nextDeadlineNanos();
             isLeader = clock != null;
+            if (inFlight != null) {
+                inFlight.readNanos = 0; // the entry can be from a later leader, whose lease clock is behind
+            }
             // Before the entry ends, because its end starts the next one.
             if (inFlight != null && inFlight.proposalId == entry.proposalId()) {
                 refused = inbox.entryApplied(
@@ -479,9 +604,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                     Why.OVERLOADED, "queue full: too many renewals of locks that are not held; try again later");
             refused.forEach(renewal -> deliveries.add(() -> renewal.fail(full)));
         }
-        if (!deliveries.isEmpty()) {
-            answers.execute(() -> deliveries.forEach(Runnable::run));
-        }
+        deliver(deliveries);
     }
 
     /** {@return the commands of an entry that were not executed, because its budget was used up} */
@@ -516,7 +639,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         Iterator<Outcome> outcomes = applied.outcomes().iterator();
         for (PendingOperation pending : batch) {
             switch (pending) {
-                case PendingOperation.Read<?> read -> deliveries.add(answerOrPostpone(read, table));
+                case PendingOperation.Read<?> read -> deliveries.add(answerOrPostpone(read, table, 0));
                 case PendingOperation.Write write -> {
                     Answer<Outcome> answer = new Answer<>(outcomes.next(), table.appliedIndex(), table.clockNanos());
                     if (answer.value() instanceof Outcome.Queued && write.canWait()) {
@@ -533,12 +656,12 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
      * Runs a read, unless the results that are not delivered yet have taken too long. It then waits for the next entry.
      * This bounds the time for which reads stop the log, and the memory of their results (invariant I8).
      */
-    private Runnable answerOrPostpone(PendingOperation.Read<?> read, LockTable table) {
+    private Runnable answerOrPostpone(PendingOperation.Read<?> read, LockTable table, long leaseTimeNanos) {
         if (undeliveredReadNanos.get() >= MAX_READ_NANOS) {
             return () -> enqueue(read);
         }
         long start = nanoTime.getAsLong();
-        Runnable delivery = read.answerFrom(table);
+        Runnable delivery = read.answerFrom(table, leaseTimeNanos);
         long took = nanoTime.getAsLong() - start;
         undeliveredReadNanos.addAndGet(took);
         return () -> {

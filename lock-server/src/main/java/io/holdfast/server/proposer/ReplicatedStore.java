@@ -46,13 +46,19 @@ public interface ReplicatedStore {
 
     /**
      * Reads the state on the leader. The result contains everything that was answered before this call: the read waits
-     * for the next log entry, which only the present leader can commit.
+     * for the next log entry, which only the present leader can commit, or for a round of heartbeats if no entry is
+     * needed.
      *
      * @param <T> type of the result
      * @param query reads the table and keeps no reference to it; must be quick, because no entry is applied meanwhile
      * @return the result
      */
     <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query);
+
+    /** Like {@link #read}, but always after a new log entry, so that the history reaches up to the present. */
+    default <T> CompletionStage<Answer<T>> readAfterTick(Function<LockTable, T> query) {
+        return read(query);
+    }
 
     /**
      * Reads the state of this node, which can be out of date.

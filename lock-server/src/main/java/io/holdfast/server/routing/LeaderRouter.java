@@ -105,6 +105,10 @@ public final class LeaderRouter {
      * @param run executes it with the given limit for the wait
      */
     public record Operation<A>(boolean isRead, Duration maxWait, Function<Duration, CompletionStage<A>> run) {
+        public static <A> Operation<A> read(Supplier<CompletionStage<A>> run) {
+            return new Operation<>(true, Duration.ZERO, wait -> run.get());
+        }
+
         public static <A> Operation<A> write(Supplier<CompletionStage<A>> run) {
             return new Operation<>(false, Duration.ZERO, wait -> run.get());
         }
@@ -139,8 +143,20 @@ public final class LeaderRouter {
             Function<Answer<T>, A> toResponse) {
         route(method, request, out, () -> {
             Function<LockTable, T> query = toQuery.apply(request);
-            return new Operation<>(
-                    true, Duration.ZERO, wait -> store.read(query).thenApply(toResponse));
+            return Operation.read(() -> store.read(query).thenApply(toResponse));
+        });
+    }
+
+    /** Like {@link #read}, with {@link ReplicatedStore#readAfterTick}. */
+    public <Q, T, A> void readAfterTick(
+            MethodDescriptor<Q, A> method,
+            Q request,
+            StreamObserver<A> out,
+            Function<Q, Function<LockTable, T>> toQuery,
+            Function<Answer<T>, A> toResponse) {
+        route(method, request, out, () -> {
+            Function<LockTable, T> query = toQuery.apply(request);
+            return Operation.read(() -> store.readAfterTick(query).thenApply(toResponse));
         });
     }
 
@@ -220,7 +236,17 @@ public final class LeaderRouter {
             return;
         }
         ignoreCancellation(out);
-        attempt(new Call<>(method, request, operation, out));
+        attempt(new Call<>(method, request, operation, out, false));
+    }
+
+    /**
+     * Executes an operation of this node on the leader. A follower sends it on its one stream to the leader.
+     *
+     * @param method does not wait for a lock, and has a small response
+     */
+    public <Q, A> void routeOnStream(
+            MethodDescriptor<Q, A> method, Q request, StreamObserver<A> out, Operation<A> operation) {
+        attempt(new Call<>(method, request, operation, out, true));
     }
 
     private <Q, A> void attempt(Call<Q, A> call) {
@@ -262,6 +288,10 @@ public final class LeaderRouter {
         }
         if (leader.isEmpty()) {
             throw ApiException.because(ErrorReason.NO_LEADER, "node " + nodeId + " knows no leader");
+        }
+        if (call.isOnStream && call.context != OWN_REQUEST) {
+            return peers.forwardOnStream(
+                    leader.get(), call.method, call.request, call.timeLeft(peers.timeout()), onBehalf);
         }
         return peers.forward(
                 leader.get(),
@@ -329,13 +359,20 @@ public final class LeaderRouter {
         final MethodDescriptor<Q, A> method;
         final Q request;
         final Operation<A> operation;
+        final boolean isOnStream;
         final boolean isForwarded = PeerForwarder.isForwarded();
         final long arrivedNanos = System.nanoTime();
         private final StreamObserver<A> out;
         final Context context = Context.current();
         private final AtomicBoolean isAnswered = new AtomicBoolean();
 
-        Call(MethodDescriptor<Q, A> method, Q request, Operation<A> operation, StreamObserver<A> out) {
+        Call(
+                MethodDescriptor<Q, A> method,
+                Q request,
+                Operation<A> operation,
+                StreamObserver<A> out,
+                boolean isOnStream) {
+            this.isOnStream = isOnStream;
             this.method = method;
             this.request = request;
             this.operation = operation;

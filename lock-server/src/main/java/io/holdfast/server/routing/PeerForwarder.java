@@ -23,10 +23,14 @@ import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.v1.CallAnswers;
+import io.holdfast.v1.CallServiceGrpc;
+import io.holdfast.v1.Calls;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.time.Duration;
 import java.util.HashMap;
@@ -40,6 +44,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +70,9 @@ public final class PeerForwarder implements AutoCloseable {
 
     private static final long STATUS_TIMEOUT_MILLIS = 1_000;
     private static final long CLOSE_NANOS = 300_000_000;
+
+    /** The shortest time between two attempts to open the stream to a node. */
+    private static final long REOPEN_NANOS = 100_000_000;
 
     private final Duration timeout;
     private final int maxCallsPerConnection;
@@ -203,6 +211,24 @@ public final class PeerForwarder implements AutoCloseable {
         });
     }
 
+    /**
+     * Like {@link #forward}, on the one stream to that node. A request that the stream does not take gets a call of its
+     * own. The method must not wait for a lock, and must have a small response.
+     */
+    <Q, A> CompletionStage<A> forwardOnStream(
+            Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {
+        Peer peer = peer(member);
+        // The headers of a stream count for all its calls.
+        Object headers = List.of(member.id(), cluster.clusterId(), access().credentialsOf(options));
+        ForwardStream stream = peer.streamFor(
+                headers,
+                channel -> ClientInterceptors.intercept(channel, marker(member, false))
+                        .newCall(CallServiceGrpc.getCarryCallsMethod(), options),
+                member.id());
+        CompletionStage<A> response = stream == null ? null : stream.send(method, request, timeLeft);
+        return response != null ? response : forward(member, method, request, false, false, timeLeft, options);
+    }
+
     /** Like {@link #forward}, for a request to this very member. A change of leader does not cancel it. */
     <Q, A> CompletionStage<A> ask(
             Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {
@@ -271,8 +297,9 @@ public final class PeerForwarder implements AutoCloseable {
     private Peer peer(Cluster.Member member) {
         return peers.computeIfAbsent(
                 member.endpoint(),
-                endpoint ->
-                        new Peer(() -> new ForwardConnections(endpoint, ioThreads, security, maxCallsPerConnection)));
+                endpoint -> new Peer(
+                        ioThreads,
+                        threads -> new ForwardConnections(endpoint, threads, security, maxCallsPerConnection)));
     }
 
     @Override
@@ -299,13 +326,53 @@ public final class PeerForwarder implements AutoCloseable {
         private final Supplier<ForwardConnections> open;
         private final AtomicInteger cancellations = new AtomicInteger();
 
-        // This object's lock guards the two.
+        private final EventLoop streamThread;
+        private final ForwardConnections ofStream;
+
+        // This object's lock guards the fields below.
         private final Map<String, ForwardConnections> byKind = new HashMap<>();
         private boolean isShutDown;
 
-        Peer(Supplier<ForwardConnections> open) {
-            this.open = open;
-            this.connections = open.get();
+        private @Nullable ForwardStream stream;
+        private Object streamHeaders = "";
+        private long streamOpenedNanos = System.nanoTime() - REOPEN_NANOS;
+
+        Peer(EventLoopGroup threads, Function<EventLoopGroup, ForwardConnections> open) {
+            this.open = () -> open.apply(threads);
+            this.connections = open.apply(threads);
+            this.streamThread = threads.next();
+            this.ofStream = open.apply(streamThread);
+        }
+
+        /** {@return the stream with these headers; null if there is none now. A new one is then being opened} */
+        @Nullable
+        ForwardStream streamFor(Object headers, Function<Channel, ClientCall<Calls, CallAnswers>> newCall, String id) {
+            ForwardStream replaced;
+            ForwardStream opened;
+            synchronized (this) {
+                replaced = stream;
+                if (replaced != null && streamHeaders.equals(headers) && !replaced.isRetired()) {
+                    return replaced;
+                }
+                if (isShutDown || System.nanoTime() - streamOpenedNanos < REOPEN_NANOS) {
+                    return null;
+                }
+                // A call would end with the context in which it is created.
+                Context before = Context.ROOT.attach();
+                try {
+                    opened = new ForwardStream(newCall.apply(ofStream.first()), streamThread, id);
+                    opened.open();
+                } finally {
+                    Context.ROOT.detach(before);
+                }
+                stream = opened;
+                streamHeaders = headers;
+                streamOpenedNanos = System.nanoTime();
+            }
+            if (replaced != null) {
+                replaced.retire();
+            }
+            return null;
         }
 
         /** A connection sends its calls in their order, so a renewal must not share it with a flood (invariant I8). */
@@ -320,7 +387,7 @@ public final class PeerForwarder implements AutoCloseable {
 
         synchronized List<ManagedChannel> shutDown() {
             isShutDown = true;
-            return Stream.concat(Stream.of(connections), byKind.values().stream())
+            return Stream.concat(Stream.of(connections, ofStream), byKind.values().stream())
                     .flatMap(it -> it.shutDown().stream())
                     .toList();
         }
@@ -337,6 +404,13 @@ public final class PeerForwarder implements AutoCloseable {
         void cancelCalls(String reason) {
             cancellations.incrementAndGet();
             calls.forEach(call -> call.cancel(reason, null));
+            ForwardStream open;
+            synchronized (this) {
+                open = stream;
+            }
+            if (open != null) {
+                open.cancel(reason);
+            }
         }
     }
 

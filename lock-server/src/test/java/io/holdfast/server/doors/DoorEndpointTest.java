@@ -10,9 +10,12 @@ import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
+import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.RequestId;
+import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
 import io.holdfast.server.error.StatusMapper;
@@ -20,7 +23,10 @@ import io.holdfast.server.grpc.TestDoor;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.v1.ErrorReason;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -28,6 +34,7 @@ import org.junit.jupiter.api.Test;
 class DoorEndpointTest {
     private final TestDoor leader = TestDoor.leading();
     private final TestDoor follower = new TestDoor("n2");
+    private long lastId;
 
     @BeforeEach
     void connect() {
@@ -69,6 +76,55 @@ class DoorEndpointTest {
                 .containsExactly(RedisReply.OK, new RedisReply.Bulk(bytes));
         assertThat(execute(leader, List.of(List.of("GET", "a")))).containsExactly(new RedisReply.Bulk(bytes));
         assertThat(follower.store.commandCount()).isZero();
+    }
+
+    /** {@return the outcome of a command that the follower sends in the form of the newest feature level} */
+    private CompletableFuture<List<Outcome>> sendTyped(String... command) {
+        RequestIdentity.Identified id = new RequestIdentity.Identified(new RequestId(1, ++lastId), 0);
+        return follower.door
+                .doorEndpoints()
+                .getFirst()
+                .execute(List.of(new Command.OnKeyspace(
+                        "redis", ReplicatedKeyspace.encode(List.of(command)), Optional.of(id), false)))
+                .toCompletableFuture();
+    }
+
+    private void raiseToNewest() {
+        Stream.of(leader, follower)
+                .forEach(node -> node.store
+                        .submit(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST))
+                        .toCompletableFuture()
+                        .join());
+    }
+
+    @Test
+    void the_typed_form_keeps_all_bytes_and_leaves_a_large_reply_to_the_follower() {
+        raiseToNewest();
+        String bytes = "\u0000\u0080\u00ff\r\n";
+        sendTyped("SET", "a", bytes).join();
+        sendTyped("SET", "b", "x".repeat(DoorEndpoint.MAX_REPLY_BYTES)).join();
+
+        Outcome small = sendTyped("GET", "a").join().getFirst();
+
+        assertThat(ReplicatedKeyspace.decodeReply(((Outcome.KeyspaceReply) small).reply()))
+                .isEqualTo(new RedisReply.Bulk(bytes));
+        assertThat(sendTyped("GET", "b").join()).containsExactly(new Outcome.AlreadyAnswered());
+    }
+
+    @Test
+    void a_follower_gets_the_index_for_a_read_without_a_command() {
+        raiseToNewest();
+        sendTyped("SET", "a", "1").join();
+        int commands = leader.store.commandCount();
+
+        assertThat(follower.door
+                        .doorEndpoints()
+                        .getFirst()
+                        .readIndex()
+                        .toCompletableFuture()
+                        .join())
+                .isEqualTo(leader.store.readStale(LockTable::appliedIndex).value());
+        assertThat(leader.store.commandCount()).isEqualTo(commands);
     }
 
     @Test

@@ -36,6 +36,7 @@ final class Bench implements EntryLog, Replica {
     final LockTable table = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
     final List<Entry> log = new ArrayList<>();
     final List<CompletableFuture<Fate>> fates = new ArrayList<>();
+    final List<CompletableFuture<Boolean>> rounds = new ArrayList<>();
     final Proposer proposer;
     private final List<Planned> timers = new ArrayList<>();
     long wallTimeMillis = 1_797_638_400_000L;
@@ -68,6 +69,18 @@ final class Bench implements EntryLog, Replica {
         log.add(entry);
         fates.add(new CompletableFuture<>());
         return fates.get(fates.size() - 1);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> confirmLeadership() {
+        rounds.add(new CompletableFuture<>());
+        return rounds.getLast();
+    }
+
+    /** A majority answers the last round of heartbeats; the proposer continues. */
+    void confirm() {
+        rounds.getLast().complete(true);
+        settle();
     }
 
     @Override

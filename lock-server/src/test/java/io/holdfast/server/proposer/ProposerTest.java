@@ -83,7 +83,7 @@ class ProposerTest {
     }
 
     @Test
-    void expensive_reads_are_spread_over_several_entries() {
+    void expensive_reads_are_spread_over_several_barriers() {
         List<CompletableFuture<Answer<Long>>> reads = Stream.generate(() -> bench.proposer
                         .read(table -> {
                             bench.work(Duration.ofMillis(15));
@@ -94,11 +94,11 @@ class ProposerTest {
                 .toList();
 
         bench.settle();
-        bench.commit();
+        bench.confirm();
         assertThat(reads).extracting(CompletableFuture::isDone).containsExactly(true, true, false);
 
         bench.pass(Duration.ofMillis(100));
-        bench.commit();
+        bench.confirm();
         assertThat(reads.getLast()).isDone();
     }
 

@@ -33,10 +33,18 @@ class ProposerThreadTest {
         Duration second = Duration.ofSeconds(1);
         proposer = new Proposer(
                 new ProposerConfig(second, second, second, watchdog, 100, 1 << 20, 100),
-                entry -> {
-                    duringAppend.run();
-                    log.add(new Appended(entry, Thread.currentThread()));
-                    return new CompletableFuture<>();
+                new EntryLog() {
+                    @Override
+                    public CompletableFuture<Fate> append(Entry entry) {
+                        duringAppend.run();
+                        log.add(new Appended(entry, Thread.currentThread()));
+                        return new CompletableFuture<>();
+                    }
+
+                    @Override
+                    public CompletableFuture<Boolean> confirmLeadership() {
+                        return CompletableFuture.completedFuture(true);
+                    }
                 },
                 replica,
                 System::nanoTime,

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.LockName;
-import io.holdfast.server.proposer.EntryLog.Fate;
 import io.holdfast.server.proposer.NoAnswerException.Why;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import java.time.Duration;
@@ -15,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Reads are barriers: a read sees all changes that were acknowledged before it started, and many reads share one log
- * entry.
+ * entry or one round of heartbeats.
  */
 class ReadTest {
     private static final Duration TTL = Duration.ofSeconds(10);
@@ -35,17 +34,19 @@ class ReadTest {
     }
 
     @Test
-    void a_hundred_reads_cost_one_entry() {
+    void a_hundred_reads_cost_one_round_of_heartbeats_and_no_entry() {
         bench.send(bench.acquire("a", "A", TTL, Duration.ZERO));
         bench.settle();
         List<CompletableFuture<Answer<Long>>> reads = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             reads.add(read());
         }
-        bench.commit(); // the acquire; the reads' entry is made
         bench.commit();
+        assertThat(reads).noneMatch(CompletableFuture::isDone);
+        bench.confirm();
 
-        assertThat(bench.log).hasSize(2);
+        assertThat(bench.log).hasSize(1);
+        assertThat(bench.rounds).hasSize(1);
         assertThat(reads).allSatisfy(read -> assertThat(read.join().value()).isEqualTo(bench.table.appliedIndex()));
     }
 
@@ -62,14 +63,65 @@ class ReadTest {
     }
 
     @Test
-    void without_readers_nothing_is_logged_for_them() {
-        var read = read();
+    void a_read_without_an_entry_shows_the_time_that_is_left_now() {
+        bench.hold("a", "A", TTL);
+        bench.pass(Duration.ofMillis(700));
+
+        var read = bench.proposer
+                .read(table -> table.lock(new LockName("a"), 0).orElseThrow())
+                .toCompletableFuture();
+        bench.settle();
+        bench.confirm();
+
+        assertThat(bench.log).hasSize(1);
+        assertThat(read.join().value().holders().getFirst().remainingNanos())
+                .isEqualTo(TTL.minusMillis(700).toNanos());
+    }
+
+    @Test
+    void a_read_after_the_deadline_of_a_lease_waits_for_the_entry_that_ends_it() {
+        bench.hold("a", "A", Duration.ofMillis(500));
+        bench.work(Duration.ofMillis(500));
+
+        var read = bench.proposer.read(LockTable::lockCount).toCompletableFuture();
         bench.settle();
         bench.commit();
-        bench.pass(Duration.ofHours(1));
 
-        assertThat(read).isDone();
-        assertThat(bench.log).hasSize(1);
+        assertThat(bench.rounds).isEmpty();
+        assertThat(read.join().value()).isZero();
+    }
+
+    @Test
+    void one_read_after_the_other_does_not_keep_ticks_out() {
+        bench.hold("a", "A", TTL);
+        bench.work(Duration.ofSeconds(1));
+
+        var unused = read();
+        bench.settle();
+
+        assertThat(bench.log).hasSize(2);
+    }
+
+    @Test
+    void a_read_of_the_history_gets_an_entry() {
+        var read = bench.proposer.readAfterTick(LockTable::appliedIndex).toCompletableFuture();
+        bench.settle();
+        bench.commit();
+
+        assertThat(read.join().value()).isPositive();
+    }
+
+    @Test
+    void without_a_majority_a_read_fails_and_the_leader_serves_again_when_one_answers() {
+        var read = read();
+        bench.settle();
+
+        bench.pass(Duration.ofSeconds(1));
+        assertThat(read).isCompletedExceptionally();
+        assertThat(bench.proposer.isLeading()).isFalse();
+
+        bench.confirm();
+        assertThat(bench.proposer.isLeading()).isTrue();
     }
 
     @Test
@@ -86,7 +138,7 @@ class ReadTest {
                 .as("the entry in flight may have been made before what the read must see")
                 .isNotDone();
         bench.settle();
-        bench.commit();
+        bench.confirm();
         assertThat(read.join().value()).isTrue();
     }
 
@@ -110,11 +162,11 @@ class ReadTest {
         var read = read();
         bench.settle();
 
-        // The leader is frozen while another node leads. When it resumes, its log refuses the entry.
-        bench.pass(Duration.ofMinutes(1));
-        bench.fates.getLast().complete(Fate.REFUSED);
+        // The leader is frozen while another node leads. When it resumes, the others refuse its heartbeats.
+        bench.work(Duration.ofMinutes(1));
+        bench.rounds.getLast().complete(false);
 
-        assertThat(read).isCompletedExceptionally();
+        assertThat(Bench.failureOf(read).why()).isEqualTo(Why.NOT_LEADER);
     }
 
     private CompletableFuture<Answer<Long>> read() {

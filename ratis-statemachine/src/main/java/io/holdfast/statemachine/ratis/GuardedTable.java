@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * reader. Thread safe.
  */
 final class GuardedTable {
-    private final ReentrantLock lock = new ReentrantLock();
+    // Fair, so that a thread with one read after the other cannot keep log entries out (invariant I8).
+    private final ReentrantLock lock = new ReentrantLock(true);
 
     // Null while a snapshot is loaded, and for good if that has failed.
     private @Nullable LoadedTable loaded = new LoadedTable(new LockTable(Limits.DEFAULT), Optional.empty(), 0);

@@ -386,6 +386,10 @@ public final class LockStateMachine extends BaseStateMachine {
                 index, members.stream().map(peer -> peer.getId().toStringUtf8()).collect(Collectors.toSet()));
     }
 
+    boolean awaitsCommits() {
+        return listener.awaitsCommits();
+    }
+
     MemberLog memberLog() {
         return memberLog;
     }

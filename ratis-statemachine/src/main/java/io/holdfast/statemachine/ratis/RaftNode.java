@@ -21,6 +21,7 @@ import io.holdfast.statemachine.ratis.members.PeerProbe;
 import io.holdfast.statemachine.ratis.members.RemovalCheck;
 import io.holdfast.statemachine.ratis.members.RemovedException;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
+import io.holdfast.statemachine.ratis.wire.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.ratis.wire.PeerRpc;
 import io.holdfast.statemachine.ratis.wire.RaftPortCounts;
@@ -180,7 +181,9 @@ public final class RaftNode implements AutoCloseable {
                 new RaftPortCounts(),
                 RaftSettings.groupId(config),
                 identity,
-                new WrongPeers(System::nanoTime));
+                new WrongPeers(System::nanoTime),
+                new HeartbeatRounds(),
+                stateMachine::awaitsCommits);
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(config.nodeId()))
                 .setGroup(group)
@@ -284,6 +287,20 @@ public final class RaftNode implements AutoCloseable {
             reply = CompletableFuture.failedFuture(e);
         }
         return reply.thenApply(RaftNode::requireSuccess).exceptionallyCompose(proposal::resultAfter);
+    }
+
+    /**
+     * Finds out with a round of heartbeats whether this node is the leader. Nothing is written.
+     *
+     * @return as {@link HeartbeatRounds#start}
+     */
+    public CompletableFuture<Boolean> confirmLeadership() {
+        try {
+            return port.rounds().start(server.getDivision(groupId));
+        } catch (IOException e) {
+            LOG.debug("Raft is closed", e);
+            return CompletableFuture.completedFuture(false);
+        }
     }
 
     private static boolean requireSuccess(RaftClientReply reply) {

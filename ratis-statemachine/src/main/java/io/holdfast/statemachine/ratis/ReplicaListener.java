@@ -20,6 +20,14 @@ public interface ReplicaListener {
      */
     void onApplied(Entry entry, Applied applied, LockTable table);
 
+    /**
+     * {@return whether a client of this node waits for entries to be applied here} The leader then reports commits at
+     * once. Unlike the other methods, any thread can call this at any time.
+     */
+    default boolean awaitsCommits() {
+        return false;
+    }
+
     /** Follows each {@link #onApplied} on the same thread, when other threads can use the lock table again. */
     default void afterApplied() {}
 

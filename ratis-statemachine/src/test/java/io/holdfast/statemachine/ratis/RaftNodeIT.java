@@ -70,6 +70,29 @@ class RaftNodeIT {
     }
 
     @Test
+    void only_a_leader_with_a_majority_confirms_its_leadership_and_writes_nothing_for_it() throws Exception {
+        replicas.commit(acquire("a", "x"));
+        replicas.agreement();
+        // An election in between writes an entry.
+        await().atMost(Replicas.PATIENCE).ignoreExceptions().until(() -> {
+            RaftNode node = replicas.leader().node();
+            long before = node.status().commitIndex();
+            return node.confirmLeadership().get(5, TimeUnit.SECONDS)
+                    && node.status().commitIndex() == before;
+        });
+        Replica leader = replicas.leader();
+        List<Replica> followers =
+                replicas.all().stream().filter(it -> !it.equals(leader)).toList();
+
+        replicas.stopLater(followers).join();
+        CompletableFuture<Boolean> alone = leader.node().confirmLeadership();
+        await().atMost(Replicas.PATIENCE).until(() -> !leader.recorder().leads());
+
+        assertThat(alone.getNow(false)).isFalse();
+        assertThat(leader.node().confirmLeadership()).isCompletedWithValue(false);
+    }
+
+    @Test
     void after_a_leader_change_tokens_continue_to_grow() throws IOException {
         Replica first = replicas.leader();
         replicas.commit(acquire("a", "x"));

@@ -29,6 +29,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -154,6 +155,16 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
 
     @Override
     public <T> T get(DoorSetting<T> setting) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public int featureLevel() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public OptionalLong firstToken() {
         throw new UnsupportedOperationException();
     }
 
@@ -297,6 +308,11 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
             CompletionStage<Bytes> reply =
                     InMemoryNode.this.submit(encoded).thenCombine(beforeReply, (it, unused) -> it);
             return losesReplies ? CompletableFuture.failedFuture(new IllegalStateException("unknown")) : reply;
+        }
+
+        @Override
+        public void read(Function<DoorCaller, Bytes> command, boolean isLinearizable, CompletableFuture<Bytes> reply) {
+            throw new UnsupportedOperationException();
         }
 
         @Override

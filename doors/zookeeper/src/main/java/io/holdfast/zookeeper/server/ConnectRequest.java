@@ -42,11 +42,11 @@ record ConnectRequest(long seenZxid, int timeoutMillis, long session, String pas
     }
 
     /** Only the hash of the password enters the log and the backups. */
-    SessionStep toStep(boolean isAdmitted) {
+    SessionStep toStep(boolean isAdmitted, boolean isSeenAfterRestore) {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-256").digest(password.getBytes(ISO_8859_1));
             return new SessionStep.Handshake(
-                    session, new String(hash, ISO_8859_1), timeoutMillis, seenZxid, isAdmitted);
+                    session, new String(hash, ISO_8859_1), timeoutMillis, seenZxid, isAdmitted, isSeenAfterRestore);
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java runtime has SHA-256", e);
         }

@@ -16,6 +16,7 @@ import io.netty.channel.ChannelOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
@@ -90,6 +91,17 @@ final class FrameOutput {
     /** {@return whether a renewal should start now, so that no frame has to wait for it} */
     synchronized boolean needsRenewalSoon() {
         return !isEnded && nanosSinceRenewal() > timeoutNanos / 8;
+    }
+
+    /** Runs a task on the thread of the connection when {@link #needsRenewalSoon} would become true. */
+    synchronized void whenRenewalIsDue(Runnable task) {
+        var unused =
+                channel.eventLoop().schedule(task, timeoutNanos / 8 + 1 - nanosSinceRenewal(), TimeUnit.NANOSECONDS);
+    }
+
+    /** {@return whether a renewal that starts now can come too late for the next frame} */
+    synchronized boolean isNearlyHeldBack() {
+        return nanosSinceRenewal() > timeoutNanos / 4;
     }
 
     void sendReply(int xid, long zxid, int error, String body) {

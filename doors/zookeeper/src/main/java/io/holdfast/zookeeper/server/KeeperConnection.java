@@ -167,7 +167,7 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         }
         long startNanos = door.nanoTime.getAsLong();
         boolean isAdmitted = client.caller().isPresent();
-        SessionStep step = request.toStep(isAdmitted);
+        SessionStep step = request.toStep(isAdmitted, door.isAfterRestore(request.seenZxid()));
         Consumer<SessionStep.Result> receiver = result -> output.later(() -> endHandshake(request, startNanos, result));
         if (isAdmitted) {
             var unused = client.submit(caller -> new TreeCommand.Steps(List.of(step)).encode(), false)

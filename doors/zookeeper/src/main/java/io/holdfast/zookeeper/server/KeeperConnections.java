@@ -1,6 +1,7 @@
 package io.holdfast.zookeeper.server;
 
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.OpenDoor;
@@ -12,6 +13,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -20,7 +22,7 @@ import java.util.stream.Stream;
 /**
  * Serves the ZooKeeper clients of one node, and has what their connections share. Thread safe.
  *
- * <p>Each request, also a read, is a command in the log. Replies and changes arrive in log order, so a watch starts
+ * <p>Replies and changes arrive in log order, so a watch starts
  * exactly at the read that sets it, and its notification is sent before any reply that shows the change. One thread
  * handles them and owns the watches, and the threads of the connections never wait for it.
  */
@@ -82,6 +84,20 @@ final class KeeperConnections implements OpenDoor {
     @Override
     public boolean hasSubscribers() {
         return !open.isEmpty();
+    }
+
+    @Override
+    public boolean hasWatchers() {
+        return watches.size() > 0;
+    }
+
+    /**
+     * {@return whether a zxid is certainly from after the last restore, and all nodes can tell} A client that has seen
+     * a zxid of a lost history must lose its session, because it can believe in a lock that the backup lacks.
+     */
+    boolean isAfterRestore(long zxid) {
+        OptionalLong first = node.firstToken();
+        return node.featureLevel() >= FeatureLevel.CLOSED_GATES && first.isPresent() && zxid >= first.getAsLong();
     }
 
     @Override

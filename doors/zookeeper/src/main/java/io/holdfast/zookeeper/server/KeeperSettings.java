@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** The configuration of the door. */
-record KeeperSettings(int maxRequestBytes, Duration minTimeout, Duration maxTimeout) {
+record KeeperSettings(int maxRequestBytes, Duration minTimeout, Duration maxTimeout, boolean hasLocalReads) {
     private static final DoorSetting<Long> MAX_REQUEST_BYTES =
             new DoorSetting.Size("max-request-bytes", "64KiB", "1KiB", "1MiB", """
             Maximum size of a request or multi of a ZooKeeper client, and at most proposer.max-entry-bytes. Each one is
@@ -21,10 +21,19 @@ record KeeperSettings(int maxRequestBytes, Duration minTimeout, Duration maxTime
             A ZooKeeper client that asks for a longer session timeout gets this one. The locks of a client that has
             crashed stay held for its timeout.""");
 
-    static final List<DoorSetting<?>> ALL = List.of(MAX_REQUEST_BYTES, MIN_TIMEOUT, MAX_TIMEOUT);
+    private static final DoorSetting<String> READS =
+            new DoorSetting.Word("reads", "linearizable", "linearizable|local", "linearizable or local", """
+            How this node answers the reads of ZooKeeper clients. linearizable: with all changes that any client has seen.
+            local: from its own copy, as ZooKeeper does. That is faster, and a client sees its own changes and never an older
+            state than before, but it needs sync to see the latest changes of others.""");
+    static final List<DoorSetting<?>> ALL = List.of(MAX_REQUEST_BYTES, MIN_TIMEOUT, MAX_TIMEOUT, READS);
 
     static KeeperSettings of(DoorContext node) {
-        return new KeeperSettings(node.get(MAX_REQUEST_BYTES).intValue(), node.get(MIN_TIMEOUT), node.get(MAX_TIMEOUT));
+        return new KeeperSettings(
+                node.get(MAX_REQUEST_BYTES).intValue(),
+                node.get(MIN_TIMEOUT),
+                node.get(MAX_TIMEOUT),
+                node.get(READS).equals("local"));
     }
 
     /** {@return the timeout of a new session whose client has asked for this one} */

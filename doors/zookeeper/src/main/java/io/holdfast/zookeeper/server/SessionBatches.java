@@ -66,9 +66,8 @@ final class SessionBatches {
         int most = node.maxCommandBytes() / SessionStep.MAX_BYTES;
         for (int from = 0; from < all.size(); from += most) {
             List<Waiting> part = all.subList(from, Math.min(all.size(), from + most));
-            // The age is shortened by the bound for the drift of clocks, and more (invariant I3).
             List<SessionStep> steps = part.stream()
-                    .map(it -> it.step.apply((int) Math.min(INTERVAL.toMillis(), (now - it.sinceNanos) / 1_020_000)))
+                    .map(it -> it.step.apply((int) Math.min(INTERVAL.toMillis(), ageMillis(now - it.sinceNanos))))
                     .toList();
             var unused = node.submit(new TreeCommand.Steps(steps).encode()).whenComplete((reply, unknown) -> {
                 List<SessionStep.Result> results = results(reply);
@@ -77,6 +76,11 @@ final class SessionBatches {
                 }
             });
         }
+    }
+
+    /** {@return an age in ms, shortened by the bound for the drift of clocks, and more (invariant I3)} */
+    static int ageMillis(long nanos) {
+        return Math.clamp(nanos / 1_020_000, 0, Integer.MAX_VALUE / 2);
     }
 
     /** {@return the results in a reply; none if the command was refused, or its outcome is unknown} */

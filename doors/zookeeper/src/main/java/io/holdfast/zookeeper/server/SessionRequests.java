@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Submits the requests of one connection after its handshake, and answers them in their order.
  *
- * <p>Each request except a ping is one numbered command, and the tree refuses a gap in the numbers. If a command is
+ * <p>A read is answered outside the log if no command of the connection is under way, and a later command waits for
+ * it. Each other request except a ping is one numbered command, and the tree refuses a gap in the numbers. If a command is
  * refused or its outcome is unknown, no later one has an effect, and the connection is closed. A request that concerns
  * only the connection is sent as a ping, and handled at the place of that command in the log.
  *
@@ -42,6 +43,12 @@ final class SessionRequests {
     /** What a command contains besides the request and the permissions. */
     private static final int COMMAND_BYTES = 64;
 
+    /** A write behind this many requests without a reply shows that many threads share the connection. */
+    private static final int PIPELINE = 4;
+
+    /** So many of its next reads are commands. They share the entries of the writes, which need not wait for them. */
+    private static final int READS_IN_PIPELINE = 64;
+
     private static final int PING_XID = -2;
     private static final int MAX_AUDITED_CHARS = 256;
     private static final String PING = new JuteWriter().addInt(OpCode.PING).toString();
@@ -55,7 +62,20 @@ final class SessionRequests {
     private final Runnable readMore;
 
     // Only the thread of the connection uses these.
+    private final ReadRenewals readRenewals;
     private long submitted;
+    private long commands;
+
+    /** The value of {@link #submitted} after the last command, and after the last read outside the log. */
+    private long afterLastCommand;
+
+    private long afterLastRead;
+    private @Nullable Sender ofLastCommand;
+
+    /** A command that waits for earlier reads. */
+    private @Nullable Runnable postponed;
+
+    private int readsInLog;
     private int pings;
     private boolean isRenewing;
     private boolean hasLoggedIn;
@@ -75,7 +95,14 @@ final class SessionRequests {
 
     private record Sender(DoorCaller caller, PathAccess access) {}
 
-    private record Pending(long number, int xid, KeeperRequest request, Sender sender, long arrivedNanos, int bytes) {}
+    private record Pending(
+            long number,
+            int xid,
+            KeeperRequest request,
+            Sender sender,
+            long arrivedNanos,
+            int bytes,
+            boolean isInLog) {}
 
     /**
      * Starts after a handshake.
@@ -95,17 +122,25 @@ final class SessionRequests {
         this.output = output;
         this.watches = new ConnectionWatches(handshake.session(), door.watches, output, client.limits());
         this.session = handshake.session();
+        this.readRenewals = new ReadRenewals(door, output, session, connection);
         this.connection = connection;
         this.readMore = readMore;
         this.canHoldLocks = !handshake.isNewSession();
         this.lastZxid = handshake.seenZxid();
     }
 
-    /** {@return whether the next request can be read} If not, a later reply continues the reading. */
+    /**
+     * {@return whether the next request can be read} If not, a later reply continues the reading. First submits a
+     * command that no longer has to wait.
+     */
     boolean hasRoom() {
         isReadingStopped.set(true); // before the check, so that a reply that arrives now sees it
+        if (answered.get() >= afterLastRead) {
+            sendPostponed();
+        }
         long pending = submitted - answered.get();
-        boolean hasRoom = submitted - pending >= pausedUntil
+        boolean hasRoom = postponed == null
+                && submitted - pending >= pausedUntil
                 && pending + pings < MAX_PENDING
                 && pendingBytes.get() < MAX_PENDING_BYTES
                 && (pending == 0 || !client.limits().isScarce());
@@ -113,6 +148,14 @@ final class SessionRequests {
             isReadingStopped.set(false);
         }
         return hasRoom;
+    }
+
+    private void sendPostponed() {
+        Runnable command = postponed;
+        postponed = null;
+        if (command != null) {
+            command.run();
+        }
     }
 
     /** Handles a frame. Throws {@link IllegalArgumentException} if it has no xid. */
@@ -248,12 +291,30 @@ final class SessionRequests {
     }
 
     private void submit(int xid, KeeperRequest request, String stored, Sender from, int frameBytes) {
+        boolean isRead = request instanceof KeeperRequest.Read;
+        boolean isInLog = !isRead || readsInLog > 0 || !canReadOutsideLog(from);
+        if (isRead) {
+            readsInLog = Math.max(0, readsInLog - 1);
+        } else if (submitted - answered.get() >= PIPELINE) {
+            readsInLog = READS_IN_PIPELINE;
+        }
         // The bytes exist as a frame, as a request and as a command.
-        Pending pending =
-                new Pending(submitted++, xid, request, from, door.nanoTime.getAsLong(), PENDING_BYTES + 3 * frameBytes);
+        Pending pending = new Pending(
+                submitted++, xid, request, from, door.nanoTime.getAsLong(), PENDING_BYTES + 3 * frameBytes, isInLog);
         pendingBytes.addAndGet(pending.bytes);
         client.limits().add(pending.bytes);
         canHoldLocks = true;
+        CompletableFuture<Bytes> reply = new CompletableFuture<>();
+        var unused = reply.whenComplete((encoded, unknown) -> replied(pending, encoded));
+        if (!isInLog) {
+            afterLastRead = submitted;
+            readRenewals.onRead(pending.arrivedNanos);
+            boolean isSync = ((KeeperRequest.Read) request).opCode() == OpCode.SYNC;
+            client.read(caller -> encode(pending, 0, caller, stored), isSync || !door.settings.hasLocalReads(), reply);
+            return;
+        }
+        afterLastCommand = submitted;
+        ofLastCommand = from;
         boolean isAuth = request instanceof KeeperRequest.Auth;
         if (isAuth || request instanceof KeeperRequest.CloseSession) {
             // A ping must not overtake the command that moves the session to this connection, or that ends it.
@@ -261,14 +322,26 @@ final class SessionRequests {
         }
         boolean keepsLocks = isAuth && !hasLoggedIn;
         hasLoggedIn |= isAuth;
-        CompletableFuture<Bytes> reply = new CompletableFuture<>();
-        var unused = reply.whenComplete((encoded, unknown) -> replied(pending, encoded));
-        client.submit(caller -> encode(pending, caller, stored), keepsLocks, reply);
+        long number = commands++;
+        Runnable send = () -> client.submit(caller -> encode(pending, number, caller, stored), keepsLocks, reply);
+        if (answered.get() >= afterLastRead) {
+            send.run();
+        } else {
+            postponed = send;
+        }
     }
 
-    private Bytes encode(Pending pending, DoorCaller caller, String stored) {
+    /** A command binds the session to its connection and caller, and renews it at once. A read does neither. */
+    private boolean canReadOutsideLog(Sender from) {
+        return from.equals(ofLastCommand)
+                && answered.get() >= afterLastCommand
+                && !output.isNearlyHeldBack()
+                && door.isAfterRestore(lastZxid);
+    }
+
+    private Bytes encode(Pending pending, long number, DoorCaller caller, String stored) {
         PathAccess access = caller.equals(pending.sender.caller) ? pending.sender.access : accessOf(caller);
-        return new TreeCommand.OfSession(session, connection, pending.number, access, stored).encode();
+        return new TreeCommand.OfSession(session, connection, number, access, stored).encode();
     }
 
     /** Receives a reply in log order. A refusal, or null for an unknown outcome, can arrive before earlier replies. */
@@ -284,7 +357,9 @@ final class SessionRequests {
     private void handle(Pending pending, TreeReply reply) {
         boolean isNext = pending.number == answered.get();
         if (reply.status() == TreeReply.Status.EXECUTED && isNext) {
-            output.renewed(pending.arrivedNanos);
+            if (pending.isInLog) {
+                output.renewed(pending.arrivedNanos);
+            }
             answer(pending, reply);
             answered.incrementAndGet();
         } else {
@@ -356,6 +431,8 @@ final class SessionRequests {
 
     /** Removes the watches. The session stays. */
     void close() {
+        sendPostponed(); // nobody sees the reads before it any more
+        readRenewals.close();
         door.node.onMessageThread(watches::close);
     }
 }

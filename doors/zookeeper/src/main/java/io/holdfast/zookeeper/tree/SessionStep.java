@@ -16,9 +16,22 @@ public sealed interface SessionStep {
      * @param timeoutMillis the timeout of a new session; 0 to resume one
      * @param seenZxid the greatest zxid that the client has seen
      * @param isAdmitted whether the client may use the store already. Otherwise its credentials follow the handshake
+     * @param isSeenAfterRestore whether no restore has happened since the client saw that zxid. Only from feature level
+     *     9 on, where reads outside the log show later zxids than the session has recorded
      */
-    record Handshake(long session, String secret, int timeoutMillis, long seenZxid, boolean isAdmitted)
-            implements SessionStep {}
+    record Handshake(
+            long session,
+            String secret,
+            int timeoutMillis,
+            long seenZxid,
+            boolean isAdmitted,
+            boolean isSeenAfterRestore)
+            implements SessionStep {
+        /** Creates a handshake that all feature levels know. */
+        public Handshake(long session, String secret, int timeoutMillis, long seenZxid, boolean isAdmitted) {
+            this(session, secret, timeoutMillis, seenZxid, isAdmitted, false);
+        }
+    }
 
     /**
      * Renews a session.
@@ -51,7 +64,7 @@ public sealed interface SessionStep {
     default void write(JuteWriter out) {
         switch (this) {
             case Handshake it ->
-                out.addByte('h')
+                out.addByte(it.isSeenAfterRestore ? 'H' : 'h')
                         .addLong(it.session)
                         .addString(it.secret)
                         .addInt(it.timeoutMillis)
@@ -66,7 +79,9 @@ public sealed interface SessionStep {
     static SessionStep read(JuteReader in) {
         int tag = in.readByte();
         return switch (tag) {
-            case 'h' -> new Handshake(in.readLong(), in.readString(), in.readInt(), in.readLong(), in.readBoolean());
+            case 'h', 'H' ->
+                new Handshake(
+                        in.readLong(), in.readString(), in.readInt(), in.readLong(), in.readBoolean(), tag == 'H');
             case 'r' -> new Renewal(in.readLong(), in.readLong(), in.readInt());
             default -> throw new IllegalArgumentException("a step of a session has the unknown tag " + tag);
         };

@@ -167,6 +167,30 @@ public final class TreeKeyspace implements HostedKeyspace {
                 bug);
     }
 
+    /** Answers a read of the connection and the caller that have sent the last command of their session. */
+    @Override
+    public Bytes query(long leaseTimeNanos, Bytes encoded, Budget budget) {
+        TreeCommand.OfSession command = (TreeCommand.OfSession) TreeCommand.decode(encoded);
+        TreeSession session = sessions.live(command.session(), leaseTimeNanos);
+        if (session == null
+                || session.connection != command.connection()
+                || !session.caller.equals(command.access().caller())) {
+            return TreeReply.REFUSED.encode();
+        }
+        String body = "";
+        int error = KeeperError.OK;
+        try {
+            body = new TreeReads(tree, session.id, command.access(), budget, true)
+                    .answer((KeeperRequest.Read) KeeperRequest.read(new JuteReader(command.request())));
+        } catch (KeeperFailure e) {
+            error = e.error();
+        } catch (OverBudgetException e) {
+            error = KeeperError.SYSTEM_ERROR;
+        }
+        return new TreeReply(TreeReply.Status.EXECUTED, locks.lastToken(), error, error == KeeperError.NO_AUTH, body)
+                .encode();
+    }
+
     private void end(TreeSession session, LockClaims claims, long closedBy) {
         for (String path : List.copyOf(tree.ephemerals(session.id))) {
             claims.delete(tree.existing(path));

@@ -50,7 +50,7 @@ record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget,
             }
             case OpCode.GET_ALL_CHILDREN_NUMBER -> out.addInt(countBelow(open(path, access.canList(path))));
             case OpCode.GET_EPHEMERALS -> out.addStrings(ephemerals(path.isBlank() ? "" : path));
-            case OpCode.SYNC -> out.addString(path); // each read is up to date anyway
+            case OpCode.SYNC -> out.addString(path); // the node has made this read linearizable
             default -> throw new KeeperFailure(KeeperError.UNIMPLEMENTED);
         }
         return out.toString();

@@ -104,7 +104,7 @@ final class TreeSessions {
         if (session == null || !session.secret.equals(handshake.secret())) {
             return Result.EXPIRED;
         }
-        if (handshake.seenZxid() > session.zxid) {
+        if (handshake.seenZxid() > session.zxid && !handshake.isSeenAfterRestore()) {
             // The store was restored from a backup that lacks what the client believes it holds. Let the session
             // expire.
             return Result.REFUSED;

@@ -70,7 +70,7 @@ class KeeperSessionsTest {
     @ParameterizedTest
     @CsvSource({"2, 20, 20", "2, 90, 30", "60, 90, 60", "60, 20, 20"})
     void the_timeout_stays_within_the_settings(int min, int max, int seconds) {
-        var settings = new KeeperSettings(1_024, Duration.ofSeconds(min), Duration.ofSeconds(max));
+        var settings = new KeeperSettings(1_024, Duration.ofSeconds(min), Duration.ofSeconds(max), false);
 
         WireClient asksFor30 = WireClient.of(new MemoryNode(FeatureLevel.NEWEST, settings));
 
@@ -234,7 +234,7 @@ class KeeperSessionsTest {
         LockTable backup = node.copy();
         client.create("/job", EPHEMERAL);
         client.disconnect();
-        node.table = backup;
+        node.restore(backup);
         Stream.of("a", "b", "c").forEach(name -> node.acquire(name, "java"));
 
         assertThat(client.resume(node).isOpen()).isFalse();

@@ -8,6 +8,7 @@ import io.holdfast.door.ConnectionBuffers;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.ZooDefs.OpCode;
@@ -90,6 +91,7 @@ class ManyWatchersTest {
 
     @Test
     void a_reply_in_the_middle_of_a_slice_follows_earlier_notifications_and_its_watch_gets_only_later_ones() {
+        node.firstToken = OptionalLong.empty(); // puts the read between the two changes in the log
         WireClient owner = WireClient.of(node);
         owner.create(FOLDER, PERSISTENT);
         WireClient early = watcher(AddWatchMode.PERSISTENT_RECURSIVE);

@@ -9,9 +9,11 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
@@ -40,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -76,6 +79,12 @@ final class MemoryNode implements DoorContext {
 
     int commands;
 
+    /** Empty keeps all reads in the log. */
+    OptionalLong firstToken = OptionalLong.of(0);
+
+    /** The linearizable reads that wait for the leader. */
+    final Deque<Runnable> reads = new ArrayDeque<>();
+
     private final EmbeddedChannel timer = new EmbeddedChannel();
     private final List<EmbeddedChannel> channels = new ArrayList<>(List.of(timer));
     private final NavigableMap<ImageKey, Image> saved = new TreeMap<>();
@@ -93,7 +102,7 @@ final class MemoryNode implements DoorContext {
     }
 
     MemoryNode(int featureLevel) {
-        this(featureLevel, new KeeperSettings(MAX_REQUEST_BYTES, Duration.ofSeconds(4), Duration.ofSeconds(40)));
+        this(featureLevel, new KeeperSettings(MAX_REQUEST_BYTES, Duration.ofSeconds(4), Duration.ofSeconds(40), false));
     }
 
     MemoryNode(int featureLevel, KeeperSettings settings) {
@@ -119,8 +128,12 @@ final class MemoryNode implements DoorContext {
             while (!isStopped && !log.isEmpty()) {
                 apply(log.remove());
             }
+            while (!isStopped && !reads.isEmpty()) {
+                reads.remove().run();
+            }
             channels.forEach(EmbeddedChannel::runPendingTasks);
-        } while ((!isStopped && !log.isEmpty()) || channels.stream().anyMatch(EmbeddedChannel::hasPendingTasks));
+        } while ((!isStopped && !(log.isEmpty() && reads.isEmpty()))
+                || channels.stream().anyMatch(EmbeddedChannel::hasPendingTasks));
         channels.removeIf(channel -> !channel.isOpen());
     }
 
@@ -197,6 +210,14 @@ final class MemoryNode implements DoorContext {
         return table.keyspace(TreeKeyspace.TYPE);
     }
 
+    /** Continues from a backup, with greater tokens than those of the lost history. */
+    void restore(LockTable backup) {
+        long index = table.appliedIndex() + 1;
+        firstToken = OptionalLong.of(index * FencingToken.PER_ENTRY);
+        table = backup;
+        var unused = table.apply(new Position(index, nowNanos, 1_000 + index), List.of());
+    }
+
     /** {@return a table that is restored from a snapshot of the present one} */
     LockTable copy() {
         return LockTable.restore(
@@ -222,6 +243,16 @@ final class MemoryNode implements DoorContext {
     @Override
     public <T> T get(DoorSetting<T> setting) {
         throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public int featureLevel() {
+        return table.featureLevel();
+    }
+
+    @Override
+    public OptionalLong firstToken() {
+        return firstToken;
     }
 
     @Override
@@ -311,6 +342,17 @@ final class MemoryNode implements DoorContext {
         @Override
         public void submit(Function<DoorCaller, Bytes> command, boolean keepsLock, CompletableFuture<Bytes> reply) {
             log.add(new Submitted(command.apply(caller().orElseThrow()), reply));
+        }
+
+        @Override
+        public void read(Function<DoorCaller, Bytes> command, boolean isLinearizable, CompletableFuture<Bytes> reply) {
+            Bytes encoded = command.apply(caller().orElseThrow());
+            Runnable read = () -> reply.complete(keyspace().query(table.clockNanos(), encoded, Budget.strict()));
+            if (isLinearizable || !reads.isEmpty()) {
+                reads.add(read);
+            } else {
+                onMessageThread(read);
+            }
         }
 
         @Override

@@ -84,6 +84,9 @@ final class Server implements Machine, EntryLog, Replica {
                 random.any(),
                 Runnable::run,
                 this::runLater);
+        if (random.between(0, 1) == 0) {
+            proposer.start(this::wake); // a caller then appends a small entry itself
+        }
     }
 
     private LockTable restored(TableSnapshot from) {
@@ -147,6 +150,20 @@ final class Server implements Machine, EntryLog, Replica {
         CompletableFuture<Fate> fate = new CompletableFuture<>();
         undecided.put(index, fate);
         return fate;
+    }
+
+    @Override
+    public CompletableFuture<Boolean> confirmLeadership() {
+        if (raft().leader() != id) {
+            return CompletableFuture.completedFuture(false);
+        }
+        CompletableFuture<Boolean> isLeader = new CompletableFuture<>();
+        raft().confirmLeadership(() -> {
+            freeSince = host.trueNow();
+            isLeader.complete(true);
+            wake();
+        });
+        return isLeader;
     }
 
     @Override

@@ -55,6 +55,12 @@ sealed interface Message {
      */
     record Installed(long term, int from, boolean isStored, long number) implements Message {}
 
+    /** The leader asks whether it still leads. In the product, any request does this. */
+    record Confirm(long term, int from, long round) implements Message {}
+
+    /** Answers {@link Confirm}. */
+    record Confirmed(long term, int from, long askedTerm, long round) implements Message {}
+
     /** The leader asks a follower to start an election now. */
     record TakeOver(long term, int from) implements Message {}
 }

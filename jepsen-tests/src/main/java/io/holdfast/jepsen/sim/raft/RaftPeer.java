@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One peer of a Raft group, from its start to its crash. It elects leaders, replicates the log, and sends snapshots to
@@ -57,6 +58,11 @@ public final class RaftPeer {
     // Used by a leader only.
     private final Followers followers;
     private final List<Sender> senders = new ArrayList<>();
+
+    // The latest round of heartbeats, one bit for each peer that has answered it, and who waits for a majority.
+    private long round;
+    private long confirmations;
+    private @Nullable Runnable onConfirmed;
 
     /** The first indexes of the requests whose entries are being written. */
     private final Set<Long> writing = new HashSet<>();
@@ -126,6 +132,32 @@ public final class RaftPeer {
         return entry.index();
     }
 
+    /** Runs an action when a majority has answered that it is still the leader, unless another round starts before. */
+    public void confirmLeadership(Runnable then) {
+        round++;
+        confirmations = 0;
+        onConfirmed = then;
+        askForConfirmation();
+        count(new Message.Confirmed(term, id, term, round));
+    }
+
+    private void askForConfirmation() {
+        for (int other : others) {
+            group.send(id, other, new Message.Confirm(term, id, round));
+        }
+    }
+
+    private void count(Message.Confirmed answer) {
+        Runnable then = onConfirmed;
+        if (then != null && leads(answer.askedTerm()) && answer.round() == round) {
+            confirmations |= 1L << answer.from();
+            if (2 * Long.bitCount(confirmations) > others.length + 1) {
+                onConfirmed = null;
+                then.run();
+            }
+        }
+    }
+
     /** Replaces entries by a snapshot that contains them. */
     public void compact(Snapshot snapshot) {
         log.replaceBy(snapshot);
@@ -150,6 +182,9 @@ public final class RaftPeer {
                 for (int other : others) {
                     group.send(id, other, senders.get(other).heartbeat(term, id, log, commit));
                     sendTo(other, true);
+                }
+                if (onConfirmed != null) {
+                    askForConfirmation();
                 }
             }
             tickAfter(times.heartbeatNanos());
@@ -284,6 +319,7 @@ public final class RaftPeer {
         role = Role.FOLLOWER;
         leader = newLeader;
         if (isDeposed) {
+            onConfirmed = null;
             waitForLeader();
             machine.deposed();
         }
@@ -426,6 +462,9 @@ public final class RaftPeer {
             case Message.Install install -> take(install);
             case Message.Appended appended -> note(appended, sender -> sender.take(appended));
             case Message.Installed installed -> note(installed, sender -> sender.take(installed));
+            case Message.Confirm ask ->
+                group.send(id, ask.from(), new Message.Confirmed(term, id, ask.term(), ask.round()));
+            case Message.Confirmed answer -> count(answer);
             case Message.TakeOver order -> {
                 if (order.term() == term && role == Role.FOLLOWER) {
                     startElection();

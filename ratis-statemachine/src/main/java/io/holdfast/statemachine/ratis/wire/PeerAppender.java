@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * over another connection. Otherwise the follower would become a candidate, and the leader would give up its role.
  *
  * <p>The leader reports committed entries together with the next entries, or a few milliseconds later if there are
- * none.
+ * none. If the follower has said that one of its clients waits, it reports them at once.
  */
 final class PeerAppender extends LogAppenderBase {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAppender.class);
@@ -65,8 +65,18 @@ final class PeerAppender extends LogAppenderBase {
     private volatile long lastReplyNanos = System.nanoTime();
     private long lastAppendNanos = System.nanoTime();
 
-    PeerAppender(RaftServer.Division server, LeaderState leaderState, FollowerInfo follower) {
+    private final HeartbeatRounds rounds;
+    private long lastSentRound;
+
+    /** The commit index in the last request. */
+    private volatile long reportedCommit;
+
+    /** The last entry whose commit a client of the follower waits for. */
+    private volatile long awaitedCommit;
+
+    PeerAppender(RaftServer.Division server, LeaderState leaderState, FollowerInfo follower, HeartbeatRounds rounds) {
         super(server, leaderState, follower);
+        this.rounds = rounds;
         this.heartbeatIntervalNanos = PeerRpc.heartbeatInterval(
                         Duration.ofMillis(server.properties().minRpcTimeoutMs()))
                 .toNanos();
@@ -109,15 +119,21 @@ final class PeerAppender extends LogAppenderBase {
     @Override
     public void notifyLogAppender() {
         Thread waiting = sender;
-        if (waiting != null && shouldSendAppendEntries()) {
+        if (waiting != null && (shouldSendAppendEntries() || isAwaitedCommitDue())) {
             LockSupport.unpark(waiting);
         }
+    }
+
+    private boolean isAwaitedCommitDue() {
+        return reportedCommit < Math.min(awaitedCommit, getRaftLog().getLastCommittedIndex());
     }
 
     @Override
     public void run() throws InterruptedException, IOException {
         sender = Thread.currentThread();
         Thread heartbeats = Thread.ofVirtual().name("holdfast-heartbeats").start(this::sendHeartbeats);
+        Runnable wake = () -> LockSupport.unpark(sender);
+        rounds.addSender(wake);
         try {
             int failures = 0;
             while (isRunning()) {
@@ -134,6 +150,7 @@ final class PeerAppender extends LogAppenderBase {
                 getLeaderState().checkHealth(getFollower());
             }
         } finally {
+            rounds.removeSender(wake);
             heartbeats.interrupt();
         }
     }
@@ -149,7 +166,8 @@ final class PeerAppender extends LogAppenderBase {
         boolean isReportDue =
                 hasUnreportedCommit && isCommitBehind() && System.nanoTime() - lastAppendNanos >= COMMIT_DELAY_NANOS;
         long heartbeatNanos = heartbeatIntervalNanos - (System.nanoTime() - lastAppendNanos);
-        if (!shouldSendAppendEntries() && !isReportDue && heartbeatNanos > 0) {
+        boolean isAwaited = isAwaitedCommitDue() || lastSentRound < rounds.latest();
+        if (!shouldSendAppendEntries() && !isReportDue && !isAwaited && heartbeatNanos > 0) {
             LockSupport.parkNanos(
                     this, hasUnreportedCommit ? Math.min(heartbeatNanos, COMMIT_DELAY_NANOS) : heartbeatNanos);
             return;
@@ -188,6 +206,8 @@ final class PeerAppender extends LogAppenderBase {
 
     private void send(AppendEntriesRequestProto request) throws IOException, InterruptedException {
         isAwaitingReply = true;
+        lastSentRound = rounds.latest();
+        reportedCommit = request.getLeaderCommit();
         AppendEntriesReplyProto reply;
         try {
             reply = exchange(request);
@@ -211,7 +231,11 @@ final class PeerAppender extends LogAppenderBase {
     private AppendEntriesReplyProto exchange(AppendEntriesRequestProto request) throws IOException {
         Timestamp sent = Timestamp.currentTime();
         getFollower().updateLastRpcSendTime(request.getEntriesCount() == 0);
+        long round = rounds.latest();
         AppendEntriesReplyProto reply = getServerRpc().appendEntries(request);
+        if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
+            rounds.accepted(getFollowerId(), request.getLeaderTerm(), round);
+        }
         lastReplyNanos = System.nanoTime();
         getFollower().updateLastRpcResponseTime();
         getFollower().updateLastRespondedAppendEntriesSendTime(sent);
@@ -222,6 +246,9 @@ final class PeerAppender extends LogAppenderBase {
         switch (reply.getResult()) {
             case SUCCESS -> {
                 getLeaderState().onFollowerCommitIndex(getFollower(), reply.getFollowerCommit());
+                if (PeerHeader.awaitsCommits(reply)) {
+                    awaitedCommit = reply.getMatchIndex();
+                }
                 sequence.accepted();
             }
             case NOT_LEADER -> {

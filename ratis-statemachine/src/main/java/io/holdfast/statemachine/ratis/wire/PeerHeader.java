@@ -21,6 +21,19 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
     private static final int NODE = 1000;
     private static final int CLUSTER_ID = 1001;
     private static final int MEMBERS_INDEX = 1002;
+    private static final int AWAITS_COMMITS = 1003;
+
+    /** The fields of a reply to log entries whose sender wants to learn at once that they are committed. */
+    static final UnknownFieldSet AWAITING_COMMITS = UnknownFieldSet.newBuilder()
+            .addField(
+                    AWAITS_COMMITS,
+                    UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+            .build();
+
+    /** {@return whether a reply has {@link #AWAITING_COMMITS}} */
+    static boolean awaitsCommits(Message reply) {
+        return reply.getUnknownFields().hasField(AWAITS_COMMITS);
+    }
 
     /** {@return the header of a request or reply; empty if an older version sent it} */
     public static Optional<PeerHeader> of(Message message) {

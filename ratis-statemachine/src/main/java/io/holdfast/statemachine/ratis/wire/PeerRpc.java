@@ -3,6 +3,7 @@ package io.holdfast.statemachine.ratis.wire;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -33,6 +34,8 @@ public final class PeerRpc implements RpcType {
      * @param groupId the Raft group, which stands for the name of the cluster
      * @param identity has the id of the cluster
      * @param refusals records messages that belong to another node or cluster
+     * @param rounds confirms that this node leads
+     * @param awaitsCommits tells quickly whether a client of this node waits for the next entry to be applied
      */
     public record Settings(
             InetSocketAddress bind,
@@ -43,7 +46,9 @@ public final class PeerRpc implements RpcType {
             RaftPortCounts counts,
             RaftGroupId groupId,
             NodeIdentity identity,
-            WrongPeers refusals) {}
+            WrongPeers refusals,
+            HeartbeatRounds rounds,
+            BooleanSupplier awaitsCommits) {}
 
     /** Only for Ratis. Other classes use {@link #choose}. */
     public PeerRpc() {}
@@ -93,7 +98,7 @@ public final class PeerRpc implements RpcType {
 
         @Override
         public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-            return new PeerAppender(server, state, follower);
+            return new PeerAppender(server, state, follower, settings.rounds());
         }
     }
 }

@@ -2,6 +2,7 @@ package io.holdfast.statemachine.ratis.wire;
 
 import java.io.IOException;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -47,11 +48,13 @@ final class RaftRequestHandler {
     private final PeerCheck check;
     private final LocalLog local;
     private final ReplicationGate replication;
+    private final BooleanSupplier awaitsCommits;
 
     RaftRequestHandler(RaftServer server, PeerRpc.Settings settings, PeerCheck check) {
         this.server = server;
         this.folders = settings.folders();
         this.check = check;
+        this.awaitsCommits = settings.awaitsCommits();
         this.local = LocalLog.of(server, settings.groupId());
         this.replication = new ReplicationGate(server, local, folders, settings.log());
     }
@@ -134,7 +137,12 @@ final class RaftRequestHandler {
     }
 
     private AppendEntriesReplyProto append(AppendEntriesRequestProto request) throws IOException {
-        return RaftTrace.answering(server, request, replication.append(request));
+        AppendEntriesReplyProto reply = RaftTrace.answering(server, request, replication.append(request));
+        return request.getEntriesCount() > 0 && awaitsCommits.getAsBoolean()
+                ? reply.toBuilder()
+                        .setUnknownFields(PeerHeader.AWAITING_COMMITS)
+                        .build()
+                : reply;
     }
 
     private InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {

@@ -13,16 +13,16 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * The form in which nodes send each other the commands of a door, and their outcomes.
+ * The form in which nodes send each other the commands of a door and their outcomes, until the cluster has feature level 9. Released versions know no other.
  *
  * <p>A command without a request id is a string, and so is its reply; all versions know this form. A command with one
  * is a list: the string, the id with its issue time, and whether it follows the previous one.
  */
-final class ForwardedCommands {
+final class ValueCommands {
     private static final HexFormat HEX = HexFormat.of();
     private static final int DIGITS = 16;
 
-    private ForwardedCommands() {}
+    private ValueCommands() {}
 
     static Value encode(Command.OnKeyspace command) {
         Value bytes = text(command.command().latin1());

@@ -1,0 +1,179 @@
+package io.holdfast.zookeeper.server;
+
+import static org.apache.zookeeper.CreateMode.EPHEMERAL;
+import static org.apache.zookeeper.CreateMode.PERSISTENT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.core.LockTable;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.zookeeper.protocol.KeeperError;
+import java.time.Duration;
+import java.util.OptionalLong;
+import org.apache.zookeeper.ZooDefs.OpCode;
+import org.apache.zookeeper.proto.ExistsRequest;
+import org.apache.zookeeper.proto.SyncRequest;
+import org.junit.jupiter.api.Test;
+
+/** Reads outside the log: their order, the renewal of their session, and their zxids. */
+class KeeperReadsTest {
+    private static final Duration TIMEOUT = Duration.ofMillis(WireClient.TIMEOUT_MILLIS);
+
+    private final MemoryNode node = new MemoryNode();
+    private final WireClient client = WireClient.of(node);
+
+    @Test
+    void reads_after_the_first_command_write_nothing() {
+        client.create("/a", PERSISTENT, "one");
+        int before = node.commands;
+        String digest = node.table.digest();
+
+        assertThat(client.data("/a")).isEqualTo("one");
+        assertThat(client.children("/")).contains("a");
+        assertThat(client.exists("/b")).isFalse();
+
+        assertThat(node.commands).isEqualTo(before);
+        assertThat(node.table.digest()).isEqualTo(digest);
+    }
+
+    @Test
+    void reads_are_commands_while_a_node_of_a_released_version_can_be_a_member() {
+        MemoryNode old = new MemoryNode(FeatureLevel.CLOSED_GATES - 1);
+        WireClient reader = WireClient.of(old);
+        reader.create("/a", PERSISTENT);
+        int before = old.commands;
+
+        assertThat(reader.exists("/a")).isTrue();
+
+        assertThat(old.commands).isEqualTo(before + 1);
+    }
+
+    @Test
+    void reads_and_writes_of_a_pipeline_keep_their_order() {
+        client.create("/first", PERSISTENT);
+        node.isStopped = true;
+        client.send(OpCode.exists, new ExistsRequest("/a", false));
+        client.send(OpCode.create, WireClient.creation("/a", PERSISTENT));
+        client.send(OpCode.exists, new ExistsRequest("/a", false));
+
+        node.isStopped = false;
+
+        assertThat(client.receive().orElseThrow().error()).isEqualTo(KeeperError.NO_NODE);
+        assertThat(client.receive().orElseThrow().error()).isZero();
+        assertThat(client.receive().orElseThrow().error()).isZero();
+    }
+
+    @Test
+    void a_client_that_only_reads_keeps_its_session_with_few_commands() {
+        client.create("/job", EPHEMERAL);
+        int before = node.commands;
+
+        for (int second = 0; second < 2 * TIMEOUT.toSeconds(); second++) {
+            passInSteps(Duration.ofSeconds(1));
+            assertThat(client.exists("/job")).isTrue();
+        }
+
+        assertThat(node.commands - before)
+                .as("at most one for an eighth of the timeout")
+                .isBetween(1, 20);
+    }
+
+    @Test
+    void a_session_ends_one_timeout_after_its_last_read() {
+        client.create("/job", EPHEMERAL);
+        node.pass(Duration.ofSeconds(1));
+        assertThat(client.exists("/job")).isTrue();
+        client.disconnect();
+
+        passInSteps(TIMEOUT.minusMillis(250));
+        assertThat(node.holders("job")).hasSize(1);
+        passInSteps(Duration.ofMillis(500));
+
+        assertThat(node.holders("job")).isEmpty();
+    }
+
+    @Test
+    void a_watch_of_a_late_read_fires_until_the_client_would_ping() {
+        client.create("/a", PERSISTENT);
+        passInSteps(TIMEOUT.dividedBy(10));
+        assertThat(client.watch("/b")).isFalse();
+        passInSteps(TIMEOUT.dividedBy(3).minusSeconds(1));
+
+        WireClient.of(node).create("/b", PERSISTENT);
+
+        assertThat(client.takeEvents()).containsExactly("NodeCreated /b");
+    }
+
+    @Test
+    void a_client_resumes_its_session_after_a_read_has_shown_it_a_later_zxid() {
+        client.create("/job", EPHEMERAL);
+        long ofCommand = client.lastZxid;
+        WireClient.of(node).create("/other", PERSISTENT);
+        assertThat(client.exists("/other")).isTrue();
+        assertThat(client.lastZxid).isGreaterThan(ofCommand);
+        client.disconnect();
+
+        assertThat(client.resume(node).exists("/job")).isTrue();
+    }
+
+    @Test
+    void a_client_that_has_only_read_a_lost_history_does_not_resume_its_session() {
+        WireClient holder = WireClient.of(node);
+        holder.create("/holder", EPHEMERAL);
+        client.create("/waiter", EPHEMERAL);
+        LockTable backup = node.copy();
+        holder.delete("/holder");
+        assertThat(client.exists("/holder")).isFalse();
+        client.disconnect();
+
+        node.restore(backup);
+
+        assertThat(client.resume(node).isOpen()).isFalse();
+    }
+
+    @Test
+    void reads_are_commands_while_the_node_does_not_know_of_restores() {
+        node.firstToken = OptionalLong.empty();
+        client.create("/a", PERSISTENT);
+        int before = node.commands;
+
+        assertThat(client.exists("/a")).isTrue();
+
+        assertThat(node.commands).isEqualTo(before + 1);
+    }
+
+    @Test
+    void a_local_read_needs_no_leader_but_sync_does() {
+        MemoryNode local = new MemoryNode(FeatureLevel.NEWEST, new KeeperSettings(1_024, TIMEOUT, TIMEOUT, true));
+        WireClient reader = WireClient.of(local);
+        reader.create("/a", PERSISTENT);
+        local.isStopped = true;
+
+        assertThat(reader.exists("/a")).isTrue();
+        reader.send(OpCode.sync, new SyncRequest("/a"));
+        assertThat(reader.receive()).isEmpty();
+
+        local.isStopped = false;
+        assertThat(reader.receive()).isPresent();
+    }
+
+    @Test
+    void a_node_without_a_leader_stops_its_local_reads_before_the_session_can_end() {
+        MemoryNode local = new MemoryNode(FeatureLevel.NEWEST, new KeeperSettings(1_024, TIMEOUT, TIMEOUT, true));
+        WireClient reader = WireClient.of(local);
+        reader.create("/job", EPHEMERAL);
+        local.isStopped = true;
+        local.pass(TIMEOUT.dividedBy(5));
+        assertThat(reader.exists("/job")).isTrue();
+        local.pass(TIMEOUT.dividedBy(7));
+
+        reader.send(OpCode.exists, new ExistsRequest("/job", false));
+
+        assertThat(reader.receive()).isEmpty();
+    }
+
+    private void passInSteps(Duration time) {
+        for (long millis = 0; millis < time.toMillis(); millis += 50) {
+            node.pass(Duration.ofMillis(50));
+        }
+    }
+}

@@ -1,0 +1,186 @@
+package io.holdfast.server.doors;
+
+import io.grpc.Context;
+import io.holdfast.core.LockTable;
+import io.holdfast.core.keyspace.Budget;
+import io.holdfast.core.model.Bytes;
+import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.FrontDoor.Refusal;
+import io.holdfast.server.access.Admission;
+import io.holdfast.server.error.ApiException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers the reads of one door's clients from the state of this node, without log entries. Thread safe.
+ *
+ * <p>A linearizable read first asks the leader for a log index, and waits until this node has applied that. One thread
+ * executes the reads, one for each connection in turn, so that expensive reads delay others little (invariant I8).
+ */
+final class KeyspaceReads {
+    private static final Logger LOG = LoggerFactory.getLogger(KeyspaceReads.class);
+
+    private final DoorEndpoint endpoint;
+    private final DoorNotifier notifier;
+    private final Executor thread;
+    private final AtomicInteger unanswered = new AtomicInteger();
+
+    // This object's lock guards the two. No other lock is taken while it is held.
+    private final NavigableMap<Long, List<CompletableFuture<@Nullable Void>>> byIndex = new TreeMap<>();
+    private long appliedIndex;
+
+    private record Read(Bytes command, Context admission, boolean isLinearizable, CompletableFuture<Bytes> reply) {}
+
+    KeyspaceReads(DoorEndpoint endpoint, DoorNotifier notifier, Executor thread) {
+        this.endpoint = endpoint;
+        this.notifier = notifier;
+        this.thread = thread;
+    }
+
+    /** {@return whether a client waits for a linearizable read} */
+    boolean isAwaited() {
+        return unanswered.get() > 0;
+    }
+
+    /** Must be called once, when {@link #onApplied} is called for all further entries. */
+    void start() {
+        onApplied(endpoint.readTable(LockTable::appliedIndex));
+    }
+
+    /** Continues the reads that wait for this log index, or an earlier one. */
+    void onApplied(long index) {
+        List<CompletableFuture<@Nullable Void>> due = new ArrayList<>();
+        synchronized (this) {
+            appliedIndex = Math.max(appliedIndex, index);
+            SortedMap<Long, List<CompletableFuture<@Nullable Void>>> reached = byIndex.headMap(index, true);
+            reached.values().forEach(due::addAll);
+            reached.clear();
+        }
+        due.forEach(it -> it.complete(null));
+    }
+
+    /** {@return completes when this node has applied a log index; fails if that takes too long} */
+    private CompletableFuture<@Nullable Void> applied(long index) {
+        CompletableFuture<@Nullable Void> applied = new CompletableFuture<>();
+        synchronized (this) {
+            if (index <= appliedIndex) {
+                return CompletableFuture.completedFuture(null);
+            }
+            byIndex.computeIfAbsent(index, it -> new ArrayList<>()).add(applied);
+        }
+        Runnable cancel = endpoint.after(OrderedCommands.RETRY_TIME, () -> {
+            synchronized (this) {
+                byIndex.computeIfPresent(index, (key, all) -> all.remove(applied) && all.isEmpty() ? null : all);
+            }
+            applied.completeExceptionally(new IllegalStateException("this node has not applied log entry " + index));
+        });
+        return applied.whenComplete((any, failure) -> cancel.run());
+    }
+
+    /** The reads of one connection, which are answered in their order. */
+    final class OfConnection {
+        private final ConnectionBuffers.Account buffers;
+
+        // This object's lock guards the two.
+        private final Deque<Read> waiting = new ArrayDeque<>(2);
+        private boolean isWorking;
+
+        OfConnection(ConnectionBuffers.Account buffers) {
+            this.buffers = buffers;
+        }
+
+        /** Adds a read, see {@link io.holdfast.door.DoorClient#read}. */
+        void add(Bytes command, Context admission, boolean isLinearizable, CompletableFuture<Bytes> reply) {
+            unanswered.addAndGet(isLinearizable ? 1 : 0);
+            synchronized (this) {
+                waiting.add(new Read(command, admission, isLinearizable, reply));
+                if (isWorking) {
+                    return;
+                }
+                isWorking = true;
+            }
+            startNext();
+        }
+
+        /** All reads that have arrived until now share one request to the leader. */
+        private void startNext() {
+            Deque<Read> reads;
+            synchronized (this) {
+                reads = new ArrayDeque<>(waiting);
+                waiting.clear();
+                isWorking = !reads.isEmpty();
+            }
+            if (reads.isEmpty()) {
+                return;
+            }
+            if (reads.stream().noneMatch(Read::isLinearizable)) {
+                takeTurn(reads, true);
+                return;
+            }
+            reads.getLast().admission.run(() -> {
+                var unused = endpoint.readIndex()
+                        .thenCompose(KeyspaceReads.this::applied)
+                        .whenComplete((any, failure) -> takeTurn(reads, failure == null));
+            });
+        }
+
+        private void takeTurn(Deque<Read> reads, boolean isUpToDate) {
+            try {
+                thread.execute(() -> {
+                    answer(reads.remove(), isUpToDate);
+                    if (reads.isEmpty()) {
+                        startNext();
+                    } else {
+                        takeTurn(reads, isUpToDate);
+                    }
+                });
+            } catch (RejectedExecutionException e) {
+                // The port is closed, and so are its connections.
+            }
+        }
+
+        private void answer(Read read, boolean isUpToDate) {
+            unanswered.addAndGet(read.isLinearizable ? -1 : 0);
+            try {
+                if (isUpToDate && !buffers.isClosed() && endpoint.readTable(table -> execute(read, table))) {
+                    return;
+                }
+            } catch (RuntimeException e) {
+                LOG.error("Cannot answer a read of a {} client", endpoint.door().protocol(), e);
+            }
+            read.reply.complete(
+                    endpoint.door().refuse(Refusal.UNAVAILABLE, "the node cannot answer reads now; try again later"));
+        }
+
+        /**
+         * No entry is applied meanwhile, so the reply is in log order with the messages.
+         *
+         * @return false if the permissions of the client have changed
+         */
+        private boolean execute(Read read, LockTable table) {
+            try {
+                var unused = Objects.requireNonNull(Admission.CURRENT.get(read.admission))
+                        .confirm();
+            } catch (ApiException e) {
+                return false;
+            }
+            Bytes reply =
+                    table.keyspace(endpoint.door().keyspace()).query(table.clockNanos(), read.command, Budget.strict());
+            notifier.replyInLogOrder(buffers.hold(reply, reply.length()), read.reply);
+            return true;
+        }
+    }
+}
