@@ -54,6 +54,7 @@ class ArchitectureTest {
     private static final String CLI = "io.holdfast.cli..";
     private static final String HARNESS = "io.holdfast.jepsen..";
     private static final String PUBLIC_PROTO = "io.holdfast.v1..";
+    private static final String FORWARD_PROTO = "io.holdfast.internal.v1..";
     private static final String LOG_PROTO = "io.holdfast.log.v1..";
     private static final String SNAPSHOT_PROTO = "io.holdfast.snapshot.v1..";
 
@@ -147,7 +148,8 @@ class ArchitectureTest {
                 .and()
                 .resideOutsideOfPackages(REQUEST_PATH)
                 .and()
-                .resideOutsideOfPackages(CODEC, CLIENT, PROTOCOL, PUBLIC_PROTO, LOG_PROTO, SNAPSHOT_PROTO)
+                .resideOutsideOfPackages(
+                        CODEC, CLIENT, PROTOCOL, PUBLIC_PROTO, FORWARD_PROTO, LOG_PROTO, SNAPSHOT_PROTO)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(

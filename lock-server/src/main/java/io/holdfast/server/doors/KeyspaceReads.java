@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,8 +38,11 @@ final class KeyspaceReads {
     private final AtomicInteger unanswered = new AtomicInteger();
 
     // This object's lock guards the two. No other lock is taken while it is held.
-    private final NavigableMap<Long, List<CompletableFuture<@Nullable Void>>> byIndex = new TreeMap<>();
+    private final NavigableMap<Long, List<Waiter>> byIndex = new TreeMap<>();
     private long appliedIndex;
+
+    /** Tells whether this node has applied a log index in time. */
+    private record Waiter(CompletableFuture<Boolean> isApplied) {}
 
     private record Read(Bytes command, Context admission, boolean isLinearizable, CompletableFuture<Bytes> reply) {}
 
@@ -62,32 +64,32 @@ final class KeyspaceReads {
 
     /** Continues the reads that wait for this log index, or an earlier one. */
     void onApplied(long index) {
-        List<CompletableFuture<@Nullable Void>> due = new ArrayList<>();
+        List<Waiter> due = new ArrayList<>();
         synchronized (this) {
             appliedIndex = Math.max(appliedIndex, index);
-            SortedMap<Long, List<CompletableFuture<@Nullable Void>>> reached = byIndex.headMap(index, true);
+            SortedMap<Long, List<Waiter>> reached = byIndex.headMap(index, true);
             reached.values().forEach(due::addAll);
             reached.clear();
         }
-        due.forEach(it -> it.complete(null));
+        due.forEach(it -> it.isApplied.complete(true));
     }
 
-    /** {@return completes when this node has applied a log index; fails if that takes too long} */
-    private CompletableFuture<@Nullable Void> applied(long index) {
-        CompletableFuture<@Nullable Void> applied = new CompletableFuture<>();
+    /** {@return true when this node has applied a log index; false if that takes too long} */
+    private CompletableFuture<Boolean> applied(long index) {
+        Waiter waiter = new Waiter(new CompletableFuture<>());
         synchronized (this) {
             if (index <= appliedIndex) {
-                return CompletableFuture.completedFuture(null);
+                return CompletableFuture.completedFuture(true);
             }
-            byIndex.computeIfAbsent(index, it -> new ArrayList<>()).add(applied);
+            byIndex.computeIfAbsent(index, it -> new ArrayList<>()).add(waiter);
         }
         Runnable cancel = endpoint.after(OrderedCommands.RETRY_TIME, () -> {
             synchronized (this) {
-                byIndex.computeIfPresent(index, (key, all) -> all.remove(applied) && all.isEmpty() ? null : all);
+                byIndex.computeIfPresent(index, (key, all) -> all.remove(waiter) && all.isEmpty() ? null : all);
             }
-            applied.completeExceptionally(new IllegalStateException("this node has not applied log entry " + index));
+            waiter.isApplied.complete(false);
         });
-        return applied.whenComplete((any, failure) -> cancel.run());
+        return waiter.isApplied.whenComplete((any, failure) -> cancel.run());
     }
 
     /** The reads of one connection, which are answered in their order. */
@@ -133,7 +135,7 @@ final class KeyspaceReads {
             reads.getLast().admission.run(() -> {
                 var unused = endpoint.readIndex()
                         .thenCompose(KeyspaceReads.this::applied)
-                        .whenComplete((any, failure) -> takeTurn(reads, failure == null));
+                        .whenComplete((isApplied, failure) -> takeTurn(reads, failure == null && isApplied));
             });
         }
 
