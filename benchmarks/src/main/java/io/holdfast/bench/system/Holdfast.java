@@ -154,6 +154,14 @@ final class Holdfast
 
     @Override
     public long entries() {
+        // Under load, no node may answer the first question in time.
+        return Awaitility.await("a node tells its log index")
+                .pollDelay(Duration.ZERO)
+                .atMost(TIMEOUT)
+                .until(this::appliedIndex, index -> index > 0);
+    }
+
+    private long appliedIndex() {
         return client().admin().nodes().nodes().stream()
                 .mapToLong(ClusterStatus.Node::appliedIndex)
                 .max()

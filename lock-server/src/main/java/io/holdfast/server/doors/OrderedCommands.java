@@ -62,6 +62,7 @@ final class OrderedCommands {
 
     // A request id has 128 random bits, plus the number of its command.
     private final RequestId firstId = new RequestId(RANDOM.nextLong(), RANDOM.nextLong());
+    private final ForwardDelay delay;
     private long lastNumber;
     private long lastExecutedHere;
     private int underWayHere;
@@ -92,8 +93,6 @@ final class OrderedCommands {
             this.command = command;
             this.context = context;
             this.isInLogOrder = isInLogOrder;
-            // Not later: a thread that adds a listener during the completion can run the door's, out of log order.
-            var unused = reply.whenComplete((any, failure) -> cancelWait.run());
         }
     }
 
@@ -107,6 +106,7 @@ final class OrderedCommands {
         this.buffers = buffers;
         this.path = path;
         this.client = client;
+        this.delay = new ForwardDelay(path, this::sendNext);
     }
 
     /**
@@ -121,6 +121,12 @@ final class OrderedCommands {
         lock.lock();
         try {
             pending = new Pending(++lastNumber, encoded, context, isInLogOrder, reply);
+            delay.submitted();
+            // Not later: a thread that adds a listener during the completion can run the door's, out of log order.
+            var unused = reply.whenComplete((any, failure) -> {
+                delay.replied();
+                pending.cancelWait.run();
+            });
             if (isBroken || isSending || !waiting.isEmpty()) {
                 waiting.add(pending);
             } else {
@@ -247,7 +253,7 @@ final class OrderedCommands {
         List<Runnable> refusals = new ArrayList<>();
         lock.lock();
         try {
-            if (isSending || underWayHere > 0) {
+            if (isSending || underWayHere > 0 || waiting.isEmpty() || !delay.startsBatch(waiting.size())) {
                 return;
             }
             takeBatch(batch, refusals);
@@ -302,6 +308,7 @@ final class OrderedCommands {
                 replies.add(settle(batch.get(i), outcomes == null ? null : outcomes.get(i), failure));
             }
             isRepeated = waiting.size() > before;
+            delay.batchEnded();
         } finally {
             lock.unlock();
         }

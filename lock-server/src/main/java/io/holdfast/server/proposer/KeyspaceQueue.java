@@ -52,6 +52,11 @@ final class KeyspaceQueue implements OperationQueue {
         return bytes;
     }
 
+    /** {@return the number of commands in the last entry} */
+    int taken() {
+        return taken;
+    }
+
     /** {@return whether no other command of the same client waits} */
     boolean isOnlyOneOfItsClient(PendingOperation.Write write) {
         return !holders.containsKey(write.client()) && !others.containsKey(write.client());

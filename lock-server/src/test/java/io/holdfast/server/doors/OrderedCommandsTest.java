@@ -46,6 +46,24 @@ class OrderedCommandsTest {
     }
 
     @Test
+    void threads_that_share_the_connection_send_together_but_wait_no_longer_than_the_last_call_took() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        path.increment(5);
+        path.pass(Duration.ofMillis(2));
+        path.next().answer();
+        assertThat(path.calls).as("four wait for the thread that got its reply").isEmpty();
+
+        path.increment(1);
+        path.pass(Duration.ofMillis(2));
+        assertThat(path.next().answer().commands).hasSize(5);
+
+        path.increment(2);
+        assertThat(path.calls).isEmpty();
+        path.pass(Duration.ofMillis(2));
+        assertThat(path.next().commands).hasSize(2);
+    }
+
+    @Test
     void a_leader_gets_each_command_at_once() {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
         path.isLeader = true;
@@ -344,6 +362,12 @@ class OrderedCommandsTest {
 
         CompletableFuture<RedisReply> increment() {
             return submit(Context.ROOT, false).thenApply(ReplicatedKeyspace::decodeReply);
+        }
+
+        void increment(int times) {
+            for (int i = 0; i < times; i++) {
+                var unused = increment();
+            }
         }
 
         CompletableFuture<Bytes> submit(Context context, boolean isInLogOrder) {

@@ -63,6 +63,26 @@ class KeeperReadsTest {
     }
 
     @Test
+    void reads_share_the_entries_of_a_pipeline_with_writes_until_it_only_reads() {
+        client.create("/a", PERSISTENT);
+        node.isStopped = true;
+        for (int i = 0; i < 5; i++) {
+            client.send(OpCode.create, WireClient.creation("/a/" + i, PERSISTENT));
+        }
+        node.isStopped = false;
+        for (int i = 0; i < 5; i++) {
+            assertThat(client.receive()).isPresent();
+        }
+        int before = node.commands;
+
+        for (int i = 0; i < 100; i++) {
+            assertThat(client.exists("/a/4")).isTrue();
+        }
+
+        assertThat(node.commands - before).isEqualTo(64);
+    }
+
+    @Test
     void a_client_that_only_reads_keeps_its_session_with_few_commands() {
         client.create("/job", EPHEMERAL);
         int before = node.commands;
