@@ -37,6 +37,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
  * The keyspace of etcd clients as part of the replicated state. Commands are {@link EtcdCommand}s and replies are
@@ -100,6 +102,34 @@ public final class EtcdKeyspace implements HostedKeyspace {
 
     @Override
     public Outcome.KeyspaceReply execute(long leaseTimeNanos, Bytes encoded, Budget budget) {
+        return reply(leaseTimeNanos, encoded, budget, this::commit);
+    }
+
+    @Override
+    public Bytes query(long leaseTimeNanos, Bytes encoded, Budget budget) {
+        Outcome.KeyspaceReply outcome = reply(leaseTimeNanos, encoded, budget, this::read);
+        outcome.failure().ifPresent(bug -> {
+            throw bug;
+        });
+        return outcome.reply();
+    }
+
+    /** {@return whether {@link #query} can answer a command} The remaining time of a lease needs a new entry. */
+    public static boolean isQuery(EtcdCommand command) {
+        return switch (command.getRequestCase()) {
+            case RANGE, REVISIONS, CHECK_TURN -> true;
+            case TXN -> onlyReads(command.getTxn());
+            default -> false;
+        };
+    }
+
+    private static boolean onlyReads(TxnRequest txn) {
+        return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+                .allMatch(it -> it.hasRequestRange() || (it.hasRequestTxn() && onlyReads(it.getRequestTxn())));
+    }
+
+    private Outcome.KeyspaceReply reply(
+            long leaseTimeNanos, Bytes encoded, Budget budget, BiFunction<EtcdCommand, EtcdRequest, EtcdReply> action) {
         KeyWrites writes = new KeyWrites(state, locks);
         EtcdError error;
         Optional<RuntimeException> bug = Optional.empty();
@@ -108,7 +138,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
             EtcdCommand command = EtcdCommand.parseFrom(encoded.toArray());
             KeyPermissions sender = new KeyPermissions(command, budget);
             StoreShare share = locks.share(sender.principal());
-            EtcdReply reply = commit(
+            EtcdReply reply = action.apply(
                     command, new EtcdRequest(state, writes, sender, budget, leaseTimeNanos, locks.restores(), share));
             return new Outcome.KeyspaceReply(Bytes.of(reply.toByteArray()));
         } catch (EtcdError.Thrown e) {
@@ -125,6 +155,20 @@ public final class EtcdKeyspace implements HostedKeyspace {
         }
         writes.undo();
         return new Outcome.KeyspaceReply(error.toReply(), List.of(), error.code() == EtcdCode.RESOURCE_EXHAUSTED, bug);
+    }
+
+    private EtcdReply read(EtcdCommand command, EtcdRequest request) {
+        if (!isQuery(command)) {
+            throw EtcdError.NEEDS_ENTRY.exception();
+        }
+        MessageLite response = run(command, request);
+        if (response instanceof Turn turn) {
+            response = new QueuedCalls(request, lockKeys).withStoredToken(turn);
+        }
+        return EtcdReply.newBuilder()
+                .setRevision(revision())
+                .setResponse(response.toByteString())
+                .build();
     }
 
     private EtcdReply commit(EtcdCommand command, EtcdRequest request) {

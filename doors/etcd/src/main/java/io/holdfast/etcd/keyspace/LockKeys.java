@@ -214,6 +214,9 @@ final class LockKeys {
                     && (state.queue(lock).lower(Place.of(stored)) != null
                             || !state.dormantKeys(lock).isEmpty());
         }
+        if (isClosed() && !isEarly && stored.getCallsCount() > 0) {
+            state.raiseRevision(token.value()); // a waiting call gets it as a revision, without a further entry
+        }
         state.setKey(
                 key,
                 stored.toBuilder()

@@ -100,15 +100,17 @@ final class QueuedCalls {
 
     private Turn turn(String lock, long lease, long createRevision) {
         StoredKeyValue stored = request.find(LockKeyNames.queueKey(lock, lease));
-        if (stored == null
-                || stored.getKv().getCreateRevision() != createRevision
-                || request.usableLease(lease) == null) {
+        LeaseRecord live = request.usableLease(lease);
+        if (stored == null || stored.getKv().getCreateRevision() != createRevision || live == null) {
             throw EtcdError.SESSION_EXPIRED.exception();
         }
         Turn.Builder turn = Turn.newBuilder()
                 .setKey(stored.getKv().getKey())
                 .setLease(lease)
                 .setCreateRevision(createRevision);
+        if (lockKeys.isClosed()) {
+            turn.setLeaseTimeNanos(request.nowNanos()).setDeadlineNanos(live.getDeadlineNanos());
+        }
         EtcdState.Place ahead = request.state().queue(lock).lower(EtcdState.Place.of(stored));
         if (ahead != null) {
             return turn.setAhead(KeyRange.bytes(ahead.key())).build();
@@ -143,6 +145,18 @@ final class QueuedCalls {
         }
         state.raiseRevision(token); // the client gets it as a revision
         return turn.toBuilder().setToken(token).build();
+    }
+
+    /** Does the same as {@link #withToken} without a change, or throws {@link EtcdError#NEEDS_ENTRY}. */
+    Turn withStoredToken(Turn turn) {
+        StoredKeyValue stored = request.state().existing(KeyRange.text(turn.getKey()));
+        boolean waits = !turn.getAhead().isEmpty();
+        if (waits != (stored.getToken() == 0)
+                || stored.getToken() > request.state().revisions().getCurrent()
+                || stored.getRole() != Role.QUEUE_KEY) {
+            throw EtcdError.NEEDS_ENTRY.exception();
+        }
+        return turn.toBuilder().setToken(stored.getToken()).build();
     }
 
     EmptyResponse leave(QueuedCall call) {

@@ -5,11 +5,13 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
 import io.holdfast.etcd.keyspace.EtcdCode;
 import io.holdfast.etcd.keyspace.EtcdError;
+import io.holdfast.etcd.keyspace.EtcdKeyspace;
 import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.EmptyResponse;
 import io.holdfast.etcd.v1.EtcdCommand;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -331,14 +334,43 @@ final class EtcdCall {
                 || (error.equals(EtcdError.NO_LEADER) && cluster.leaderId().isPresent() && cluster.isServing());
     }
 
-    /** Submits a command. Exactly one of the two functions is called, also if the call is closed by then. */
+    /**
+     * Submits a command, or answers it as a linearizable read if it needs no log entry. Exactly one of the two
+     * functions is called, also if the call is closed by then.
+     */
     void submit(EtcdCommand.Builder command, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
-        DoorClient client = client();
         EtcdCommand built = command.build();
+        if (!EtcdKeyspace.isQuery(built) || connection.node().featureLevel() < FeatureLevel.CLOSED_GATES) {
+            execute(built, Source.LOG, onReply, onError);
+            return;
+        }
+        execute(built, Source.CURRENT_STATE, onReply, error -> {
+            if (error.equals(EtcdError.NEEDS_ENTRY)) {
+                execute(built, Source.LOG, onReply, onError);
+            } else {
+                onError.accept(error);
+            }
+        });
+    }
+
+    /** Answers a query from the state of this node, which can be out of date. Needs feature level 9. */
+    void readHere(EtcdCommand.Builder query, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
+        execute(query.build(), Source.ANY_STATE, onReply, onError);
+    }
+
+    /** Where a reply comes from. */
+    private enum Source {
+        LOG,
+        CURRENT_STATE,
+        ANY_STATE
+    }
+
+    private void execute(EtcdCommand built, Source source, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
+        DoorClient client = client();
         long bytes = MESSAGE_BYTES + 2L * built.getSerializedSize();
         connection.limits().add(bytes);
-        var unused = client.submit(caller -> encode(built, caller), false)
-                .thenApply(reply -> connection.limits().buffers().offer(reply, reply.length()))
+        CompletableFuture<Bytes> answer = new CompletableFuture<>();
+        var unused = answer.thenApply(reply -> connection.limits().buffers().offer(reply, reply.length()))
                 .whenCompleteAsync(
                         (counted, unknown) -> guarded(() -> {
                             connection.limits().add(-bytes);
@@ -354,6 +386,11 @@ final class EtcdCall {
                                             () -> onError.accept(EtcdError.TIMED_OUT));
                         }),
                         connection.thread());
+        if (source == Source.LOG) {
+            client.submit(caller -> encode(built, caller), false, answer);
+        } else {
+            client.read(caller -> encode(built, caller), source == Source.CURRENT_STATE, answer);
+        }
     }
 
     private void onReply(DoorClient client, EtcdReply reply, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {

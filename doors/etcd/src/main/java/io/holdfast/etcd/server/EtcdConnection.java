@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** What the calls of one connection share. Used only by the thread of the connection. */
@@ -21,6 +22,7 @@ final class EtcdConnection {
     private final Channel channel;
     private final DoorClient client;
     private final boolean hasTls;
+    private final LongSupplier nanoTime;
 
     // Calls with the same token share a client, so that a follower forwards their commands together.
     private String lastToken = "";
@@ -37,13 +39,15 @@ final class EtcdConnection {
             ClusterAnswers cluster,
             Channel channel,
             DoorClient client,
-            boolean hasTls) {
+            boolean hasTls,
+            LongSupplier nanoTime) {
         this.node = node;
         this.watches = watches;
         this.cluster = cluster;
         this.channel = channel;
         this.client = client;
         this.hasTls = hasTls;
+        this.nanoTime = nanoTime;
     }
 
     DoorContext node() {
@@ -68,6 +72,10 @@ final class EtcdConnection {
 
     boolean hasTls() {
         return hasTls;
+    }
+
+    long nanoTime() {
+        return nanoTime.getAsLong();
     }
 
     /** Runs an action when the node begins to stop, or at once if it has. Returns what cancels that. */

@@ -48,6 +48,6 @@ public final class EtcdDoor implements FrontDoor {
 
     @Override
     public OpenDoor open(DoorContext node) {
-        return new EtcdPort(node);
+        return new EtcdPort(node, System::nanoTime);
     }
 }

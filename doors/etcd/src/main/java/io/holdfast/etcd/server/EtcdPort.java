@@ -11,19 +11,22 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /** Serves the etcd clients of one node. */
 final class EtcdPort implements OpenDoor {
     private final DoorContext node;
+    private final LongSupplier nanoTime;
     private final ClusterAnswers cluster;
     private final Map<EventLoop, KeyWatches> watchesByThread = new ConcurrentHashMap<>();
 
     /** Each open connection, and what completes when it is closed. */
     private final Map<EtcdConnection, CompletableFuture<Void>> connections = new ConcurrentHashMap<>();
 
-    EtcdPort(DoorContext node) {
+    EtcdPort(DoorContext node, LongSupplier nanoTime) {
         this.node = node;
+        this.nanoTime = nanoTime;
         this.cluster = new ClusterAnswers(node);
     }
 
@@ -39,7 +42,7 @@ final class EtcdPort implements OpenDoor {
                             .orElse(""));
         }
         KeyWatches watches = watchesByThread.computeIfAbsent(channel.eventLoop(), it -> new KeyWatches(node, it));
-        EtcdConnection connection = new EtcdConnection(node, watches, cluster, channel, client, tls != null);
+        EtcdConnection connection = new EtcdConnection(node, watches, cluster, channel, client, tls != null, nanoTime);
         CompletableFuture<Void> closed = new CompletableFuture<>();
         connections.put(connection, closed);
         var unused = channel.closeFuture().addListener(done -> {

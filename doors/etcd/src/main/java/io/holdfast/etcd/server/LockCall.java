@@ -24,10 +24,12 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves {@code Lock} and {@code Campaign}: enters the queue, and waits until the key ahead or its own key is deleted.
- * It then asks the leader again, because this node can be behind and the lease can have ended since.
+ * The entry with that deletion also contains the grant. This node reports the grant at once if its state is
+ * {@linkplain StateAge recent}. Otherwise it asks the leader first, because the lease can have ended since.
  */
 final class LockCall {
     /** How often, a second apart, the node tries to take a cancelled call out of the queue. */
@@ -43,6 +45,9 @@ final class LockCall {
 
     /** Whether the call can have a place in the queue of which its client does not know. */
     private boolean mustLeave;
+
+    /** Null until the call is in the queue, and below feature level 9. */
+    private @Nullable StateAge age;
 
     private LockCall(EtcdCall call, Enqueue.Builder enqueue, Function<Turn, Message> response) {
         this.call = call;
@@ -92,12 +97,16 @@ final class LockCall {
         call.count(8L * enqueue.getName().size());
         call.whenClosed(lock::onClosed);
         EtcdCommand.Builder command = EtcdCommand.newBuilder().setEnqueue(enqueue);
+        long sentNanos = call.connection().nanoTime();
         call.submit(
-                enqueue.getLease() == 0 ? command.setRandom(randomId()) : command, lock::onEnqueued, lock::onRefused);
+                enqueue.getLease() == 0 ? command.setRandom(randomId()) : command,
+                reply -> lock.onEnqueued(reply, sentNanos),
+                lock::onRefused);
     }
 
-    private void onEnqueued(EtcdReply reply) {
+    private void onEnqueued(EtcdReply reply, long sentNanos) {
         Turn turn = EtcdCall.parse(Turn.parser(), reply.getResponse());
+        age = turn.hasLeaseTimeNanos() ? new StateAge(sentNanos, turn.getLeaseTimeNanos()) : null;
         queued.setLease(turn.getLease()).setCreateRevision(turn.getCreateRevision());
         mustLeave = true;
         if (call.isClosed()) {
@@ -138,10 +147,31 @@ final class LockCall {
                 after + 1,
                 (revision, events) -> {
                     if (events.stream().anyMatch(it -> it.getType() == KeyEvent.Type.DELETE)) {
-                        checkTurn();
+                        onDeletion();
                     }
                 },
                 oldest -> checkTurn()));
+    }
+
+    /** This node has applied a later entry than that which has put the call into the queue. */
+    private void onDeletion() {
+        StateAge known = age;
+        if (known == null) {
+            checkTurn();
+            return;
+        }
+        closeWatches();
+        call.readHere(
+                EtcdCommand.newBuilder().setCheckTurn(queued),
+                reply -> call.runIfOpen(() -> {
+                    Turn turn = EtcdCall.parse(Turn.parser(), reply.getResponse());
+                    if (known.isRecent(turn, call.connection().nanoTime())) {
+                        onTurn(reply);
+                    } else {
+                        checkTurn();
+                    }
+                }),
+                error -> call.runIfOpen(this::checkTurn));
     }
 
     private void checkTurn() {

@@ -38,7 +38,7 @@ public final class EtcdTable {
         this(FeatureLevel.NEWEST);
     }
 
-    EtcdTable(int featureLevel) {
+    public EtcdTable(int featureLevel) {
         apply(new Command.RaiseFeatureLevel(featureLevel));
     }
 

@@ -4,8 +4,10 @@ import com.sun.management.ThreadMXBean;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCaller;
@@ -37,6 +39,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /** The real door and the real lock table on a port, without Raft. Lease time stands still unless a test moves it. */
@@ -45,7 +48,7 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
 
     private static final DoorCaller ANYBODY = new DoorCaller("", "", true, List.of(""), List.of(""));
 
-    final EtcdTable store = new EtcdTable();
+    final EtcdTable store;
 
     /** The callers by their access tokens. If there is any, each call needs one. */
     final Map<String, DoorCaller> callers = new ConcurrentHashMap<>();
@@ -55,6 +58,14 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     final int port;
 
     final AtomicLong reads = new AtomicLong();
+
+    /** The monotonic clock of the node. */
+    final AtomicLong nanoTime = new AtomicLong();
+
+    final AtomicLong linearizableReads = new AtomicLong();
+
+    /** Runs once before the next linearizable read: applies the entries that this node was behind. */
+    final AtomicReference<Runnable> catchUp = new AtomicReference<>(() -> {});
 
     volatile boolean hasLeader = true;
     volatile String clusterId = "first";
@@ -75,9 +86,14 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     volatile CompletableFuture<?> beforeReply = CompletableFuture.completedFuture(null);
 
     private final EventLoopGroup threads = new NioEventLoopGroup(1);
-    private final OpenDoor door = new EtcdPort(this);
+    private final OpenDoor door = new EtcdPort(this, nanoTime::get);
 
     InMemoryNode() {
+        this(FeatureLevel.NEWEST);
+    }
+
+    InMemoryNode(int featureLevel) {
+        store = new EtcdTable(featureLevel);
         Channel server = new ServerBootstrap()
                 .group(threads)
                 .channel(NioServerSocketChannel.class)
@@ -112,8 +128,13 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     }
 
     void passSeconds(long seconds) {
+        passMillis(seconds * 1000);
+    }
+
+    void passMillis(long millis) {
         synchronized (this) {
-            store.nowNanos += seconds * EtcdTable.SECOND;
+            store.nowNanos += TimeUnit.MILLISECONDS.toNanos(millis);
+            nanoTime.addAndGet(TimeUnit.MILLISECONDS.toNanos(millis));
         }
         apply();
     }
@@ -134,6 +155,19 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
         return threads.submit(counters::getCurrentThreadAllocatedBytes)
                 .syncUninterruptibly()
                 .getNow();
+    }
+
+    synchronized long entries() {
+        return store.table.appliedIndex();
+    }
+
+    /** Fails if the query changes the store. */
+    private synchronized CompletionStage<Bytes> query(Bytes command) {
+        String before = store.table.digest();
+        Bytes reply = store.keyspace().query(store.table.clockNanos(), command, Budget.strict());
+        return before.equals(store.table.digest())
+                ? CompletableFuture.completedFuture(reply)
+                : CompletableFuture.failedFuture(new AssertionError("a query has changed the store"));
     }
 
     synchronized int waiters() {
@@ -159,8 +193,8 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     }
 
     @Override
-    public int featureLevel() {
-        throw new UnsupportedOperationException();
+    public synchronized int featureLevel() {
+        return store.table.featureLevel();
     }
 
     @Override
@@ -294,10 +328,13 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
 
         @Override
         public void submit(Function<DoorCaller, Bytes> command, boolean keepsLock, CompletableFuture<Bytes> reply) {
-            var unused = execute(command).thenApply(reply::complete).exceptionally(reply::completeExceptionally);
+            var unused = execute(command, InMemoryNode.this::submit)
+                    .thenApply(reply::complete)
+                    .exceptionally(reply::completeExceptionally);
         }
 
-        private CompletionStage<Bytes> execute(Function<DoorCaller, Bytes> command) {
+        private CompletionStage<Bytes> execute(
+                Function<DoorCaller, Bytes> command, Function<Bytes, CompletionStage<Bytes>> store) {
             beforeCommand.run();
             Bytes encoded = command.apply(caller().orElseThrow());
             Optional<Refusal> refused =
@@ -305,14 +342,19 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
             if (refused.isPresent()) {
                 return CompletableFuture.completedFuture(new EtcdDoor().refuse(refused.get(), ""));
             }
-            CompletionStage<Bytes> reply =
-                    InMemoryNode.this.submit(encoded).thenCombine(beforeReply, (it, unused) -> it);
+            CompletionStage<Bytes> reply = store.apply(encoded).thenCombine(beforeReply, (it, unused) -> it);
             return losesReplies ? CompletableFuture.failedFuture(new IllegalStateException("unknown")) : reply;
         }
 
         @Override
         public void read(Function<DoorCaller, Bytes> command, boolean isLinearizable, CompletableFuture<Bytes> reply) {
-            throw new UnsupportedOperationException();
+            if (isLinearizable) {
+                linearizableReads.incrementAndGet();
+                catchUp.getAndSet(() -> {}).run();
+            }
+            var unused = execute(command, InMemoryNode.this::query)
+                    .thenApply(reply::complete)
+                    .exceptionally(reply::completeExceptionally);
         }
 
         @Override
