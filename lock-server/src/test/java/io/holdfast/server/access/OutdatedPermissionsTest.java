@@ -140,6 +140,18 @@ class OutdatedPermissionsTest {
     }
 
     @Test
+    void a_client_that_tries_other_nodes_does_not_wait_until_the_node_knows_the_permissions() throws Exception {
+        ofLeader.closeUntil(() -> false, Duration.ofHours(1));
+        Metadata headers = new Metadata();
+        headers.put(PermissionCheck.TRIES_OTHER_NODES, "true");
+
+        Future<AcquireResponse> answer = acquire(leader, headers);
+
+        await().atMost(Duration.ofSeconds(30)).until(answer::isDone);
+        assertThat(outcome(answer)).isEqualTo("NO_LEADER");
+    }
+
+    @Test
     void a_node_in_doubt_refuses_stale_reads_but_reports_its_state_without_data() throws Exception {
         assertThat(outcome(acquire(leader, new Metadata()))).isEqualTo("granted");
         ofLeader.closeUntil(() -> false, Duration.ZERO);

@@ -44,6 +44,10 @@ public final class Channels implements Endpoints {
     private static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
+    /** A node that is still catching up then refuses a request at once, and does not let it wait. */
+    private static final Metadata.Key<String> TRIES_OTHER_NODES =
+            Metadata.Key.of("holdfast-tries-other-nodes", Metadata.ASCII_STRING_MARSHALLER);
+
     /** The shortest time that gRPC accepts. Nodes permit one ping per second. */
     private static final long KEEP_ALIVE_SECONDS = 10;
 
@@ -282,6 +286,7 @@ public final class Channels implements Endpoints {
             public <Q, R> ClientCall<Q, R> interceptCall(
                     MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
                 Metadata headers = new Metadata();
+                headers.put(TRIES_OTHER_NODES, "true");
                 String token = token();
                 if (!token.isEmpty()) {
                     headers.put(AUTHORIZATION, "Bearer " + token);
