@@ -1,7 +1,7 @@
 // The client.
 import { setMaxListeners } from "node:events";
 import { Acquire, Waits, checkOptions, type LockOptions } from "./acquire.js";
-import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
+import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, finished, millis } from "./errors.js";
 import { forget } from "./exit.js";
 import { Held } from "./held.js";
 import { Lease, Leases } from "./leases.js";
@@ -25,6 +25,7 @@ export interface LockInfo {
   waiters: number;
 }
 
+type Names = string | readonly string[];
 type Work<T> = (held: Held) => T | Promise<T>;
 
 /**
@@ -60,9 +61,15 @@ export class Client implements AsyncDisposable {
     return new Held(await this.#hold([name], options));
   }
 
-  /** Like `lock`, but does not wait by default, and returns null if another client holds the lock. */
+  /**
+   * Like `lock`, but does not wait by default, and returns null if another client holds the lock.
+   *
+   * @deprecated Work runs without the lock if the result is not awaited and tested; even `await using` accepts null.
+   * Use `tryWithLock`, or `lock` with `waitMs: 0`, which throws `NotAcquired`.
+   */
   async tryLock(name: string, options: LockOptions = {}): Promise<Held | null> {
-    return orNull(this.lock(name, { ...checkOptions(options), waitMs: options.waitMs ?? 0 }));
+    const lease = await orNull(this.#hold([name], withoutWait(options)));
+    return lease && new Held(lease, true);
   }
 
   /** Takes all of several locks or none, with one token. Such calls cannot deadlock each other. */
@@ -71,24 +78,20 @@ export class Client implements AsyncDisposable {
   }
 
   /** Runs work under one lock or several. Throws `LockLost` afterwards if the lock was lost meanwhile. */
-  withLock<T>(name: string | readonly string[], options: LockOptions, work: Work<T>): Promise<T>;
-  withLock<T>(name: string | readonly string[], work: Work<T>): Promise<T>;
-  async withLock<T>(name: string | readonly string[], second: LockOptions | Work<T>, third?: Work<T>): Promise<T> {
-    const [options, work] = typeof second === "function" && !third ? [{}, second] : [second as LockOptions, third];
-    if (typeof work !== "function") {
-      throw new InvalidArgument("the work must come last, as in withLock(name, options, async (held) => …)");
-    }
-    const lease = await this.#hold(Array.isArray(name) ? nameList(name) : [name as string], options);
-    let result: T;
-    try {
-      lease.enter();
-      result = await work(new Held(lease));
-    } catch (error) {
-      await lease.release().catch(() => {}); // the error of the work is the cause
-      throw error;
-    }
-    await lease.release();
-    return result;
+  withLock<T>(name: Names, options: LockOptions, work: Work<T>): Promise<T>;
+  withLock<T>(name: Names, work: Work<T>): Promise<T>;
+  async withLock<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>): Promise<T> {
+    const [names, options, work] = blockArguments(name, second, third);
+    return runBlock(await this.#hold(names, options), work);
+  }
+
+  /** Like `withLock`, but does not wait by default. If another client holds the lock, it runs nothing and gives null. */
+  tryWithLock<T>(name: Names, options: LockOptions, work: Work<T>): Promise<{ value: T } | null>;
+  tryWithLock<T>(name: Names, work: Work<T>): Promise<{ value: T } | null>;
+  async tryWithLock<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>): Promise<{ value: T } | null> {
+    const [names, options, work] = blockArguments(name, second, third);
+    const lease = await orNull(this.#hold(names, withoutWait(options)));
+    return lease && { value: await runBlock(lease, work) };
   }
 
   /** Takes a lock for `ttlMs`, without renewal or release. Returns its token, or null if the lock is held. */
@@ -142,13 +145,14 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Ends all waits, and reports all locks as lost. A lock of `withLock` or `await using` is released when its block
-   * ends. All other locks are released now, so their work must have ended.
+   * Ends all waits, and reports all locks as lost. It frees no lock, because work can still rely on it. The end of its
+   * block, `release` or the end of the program does that, or it expires.
    */
   async close(): Promise<void> {
     this.#closed.abort(new HoldfastError("the client is closed", "CANCELLED"));
     this.#calls.forEach((_, acquire) => acquire.cancel(this.#closed.signal.reason));
-    await Promise.allSettled([this.#leases.close(), ...this.#calls.values()]);
+    this.#leases.open.forEach((it) => it.close());
+    await Promise.allSettled(this.#calls.values());
     this.#nodes.route.close();
   }
 
@@ -175,6 +179,31 @@ export class Client implements AsyncDisposable {
     this.#calls.set(acquire, result);
     return result.finally(() => this.#calls.delete(acquire));
   }
+}
+
+function blockArguments<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>) {
+  const [options, work] = typeof second === "function" && !third ? [{}, second] : [second as LockOptions, third];
+  if (typeof work !== "function") {
+    throw new InvalidArgument("the work must come last, as in withLock(name, options, async (held) => …)");
+  }
+  return [Array.isArray(name) ? nameList(name) : [name as string], options, work] as const;
+}
+
+async function runBlock<T>(lease: Lease, work: Work<T>): Promise<T> {
+  let result: T;
+  try {
+    lease.enter();
+    result = finished(await work(new Held(lease)));
+  } catch (error) {
+    await lease.release().catch(() => {}); // the error of the work is the cause
+    throw error;
+  }
+  await lease.release();
+  return result;
+}
+
+function withoutWait(options: LockOptions): LockOptions {
+  return { ...checkOptions(options), waitMs: options.waitMs ?? 0 };
 }
 
 function orNull<T>(acquire: Promise<T>): Promise<T | null> {

@@ -56,3 +56,13 @@ export function millis(field: string, value: unknown, least: number, most: numbe
     `${field} is ${inspect(value)}; it must be a number of milliseconds from ${least} to ${most}`,
   );
 }
+
+/** @internal Returns the result of some work, unless it is a generator, whose body has not run yet. */
+export function finished<T>(result: T): T {
+  const it = result as Partial<Generator> | null | undefined;
+  if (typeof it?.next !== "function" || typeof it.return !== "function") return result;
+  throw new UsageError(
+    "the work has returned a generator, whose body would run unprotected; read it to its end inside the work, or write" +
+      " `await using held = await locks.lock(name)` inside the generator",
+  );
+}

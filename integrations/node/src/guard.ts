@@ -1,6 +1,6 @@
 // Storage guards for `pg`, with the columns and rules of the guards for Java and Python.
 import { inspect } from "node:util";
-import { InvalidArgument, RowMissing, StaleToken, UsageError, checkKeys } from "./errors.js";
+import { InvalidArgument, RowMissing, StaleToken, UsageError, checkKeys, finished } from "./errors.js";
 import type { Held } from "./held.js";
 
 /** A `Pool`, `PoolClient` or `Client` of `pg`. */
@@ -30,7 +30,11 @@ export interface FencedTransaction {
   once?: boolean;
 }
 
+type PoolClient = Database & NodeJS.EventEmitter & { release(isBroken: boolean): void };
+
 const MAX_TRIES = 3; // the row can be added or changed between the update and the query that explains its failure
+
+const inTransaction = new WeakSet<Database>();
 
 const quote = (name: string) => `"${name.replaceAll('"', '""')}"`;
 
@@ -69,17 +73,17 @@ export async function fencedUpdate(
     ...Object.entries({ ...set, [column]: token }).map(([name, it]) => `${quote(name)} = ${write.bind(it)}`),
     ...Object.entries(add).map(([name, it]) => `${quote(name)} = ${quote(name)} + ${write.bind(it)}`),
   ];
-  const isNewest = `${fence} IS NULL OR ${fence} ${once ? "<" : "<="} ${write.bind(token)}`;
-  const writeSql = `UPDATE ${target} SET ${changes.join(", ")} WHERE ${write.condition(where)} AND (${isNewest})`;
+  // With `+ 0`, PostgreSQL refuses a text column, in which it would take 9 for newer than 10.
+  const isNewest = `${fence} IS NULL OR ${fence} + 0 ${once ? "<" : "<="} ${write.bind(token)}`;
+  const matches = write.condition(where);
+  const isOnly = `(SELECT count(*) FROM ${target} WHERE ${matches}) = 1`;
+  const writeSql = `UPDATE ${target} SET ${changes.join(", ")} WHERE ${matches} AND (${isNewest}) AND ${isOnly}`;
   const readSql = `SELECT ${fence}::text AS newest FROM ${target} WHERE ${read.condition(where)}`;
   for (let tries = 0; tries < MAX_TRIES; tries++) {
     const { rowCount } = await database.query(writeSql, write.values);
     if (rowCount === 1) return;
-    if (rowCount !== 0) {
-      const problem = `${rowCount} rows of ${table} were written, but \`where\` must select one; roll back`;
-      throw new UsageError(problem, "", true);
-    }
-    const [row] = (await database.query(readSql, read.values)).rows as { newest: string | null }[];
+    const [row, second] = (await database.query(readSql, read.values)).rows as { newest: string | null }[];
+    if (second) throw new UsageError(`\`where\` selects several rows of ${table}, so none was written; use a unique key`);
     if (!row) throw new RowMissing(`${table} has no row with the given ${Object.keys(where).join(", ")}`, "MISSING");
     const newest = BigInt(row.newest ?? 0);
     if (newest > token || (once && newest === token)) throw stale(table, token, newest);
@@ -101,10 +105,17 @@ export async function fencedTransaction<D extends Database, T>(
   const token = tokenOf(held);
   const resources = options.resource ? [options.resource] : typeof held === "bigint" ? [] : [...held.names].sort();
   if (resources.length === 0) throw new InvalidArgument('a token needs a resource, as in { resource: "orders/42" }');
-  const pool = database as unknown as { connect(): Promise<Database & { release(isBroken: boolean): void }> };
+  const pool = database as unknown as { connect(): Promise<PoolClient> };
   const lent = "totalCount" in database ? await pool.connect() : undefined;
   const connection = lent ?? database;
+  // The end of a second transaction would also end the first one, and with it the protection.
+  if (inTransaction.has(connection)) {
+    throw new UsageError("this connection is in a fenced transaction already; use one connection for each, or a Pool");
+  }
+  inTransaction.add(connection);
   let isBroken = false;
+  const onError = () => (isBroken = true); // without a listener, the error of a lent connection ends the process
+  lent?.on("error", onError);
   try {
     await connection.query("BEGIN");
     for (const name of resources) {
@@ -112,16 +123,18 @@ export async function fencedTransaction<D extends Database, T>(
       const [row] = (await connection.query(present, [name, token, !options.once])).rows as { newest: string | null }[];
       if (row!.newest !== null) throw stale(name, token, BigInt(row!.newest));
     }
-    const result = await work(connection as Connection<D>);
+    const result = finished(await work(connection as Connection<D>));
     if ((await connection.query("COMMIT")).command !== "COMMIT") {
       throw new UsageError("the transaction was rolled back, because the work has ignored the error of a statement");
     }
     return result;
   } catch (error) {
-    await connection.query("ROLLBACK").catch(() => (isBroken = true));
+    await connection.query("ROLLBACK").catch(onError);
     throw error;
   } finally {
+    inTransaction.delete(connection);
     lent?.release(isBroken);
+    lent?.off("error", onError);
   }
 }
 

@@ -7,7 +7,6 @@ import { MAX_ATTEMPT_MS, type Answer, type Nodes, type Route, type WireNotice } 
 import { release, warn, type Request } from "./request.js";
 
 const MAX_RENEWALS = 500; // in one request, so that long names fit
-const PARALLEL_RELEASES = 8;
 const CLOCK_SLACK_MS = 1000; // some systems count their uptime in seconds
 
 /** Announces that an operator revokes a lock. */
@@ -24,12 +23,12 @@ export class Lease {
   notice?: Notice;
   /** Why the lock was lost. A release is not a loss. */
   loss?: LockLost;
-  isInBlock = false;
   progressedAt = performance.now();
   refusedAt?: number;
   readonly #clusterId: string;
   #sent: Answer["sent"];
   #usableMs = 0;
+  #isInBlock = false;
   #released?: Promise<void>;
   #timer?: NodeJS.Timeout;
 
@@ -97,6 +96,12 @@ export class Lease {
     this.end(cause);
   }
 
+  /** Reports a loss. The end of the program still releases the lock, unless it has expired by then. */
+  close(): void {
+    this.end("the client was closed");
+    setTimeout(() => this.#forget(), this.request.ttlMs).unref();
+  }
+
   /** Stops the renewal and tells the program, unless this has happened before. */
   end(cause: string, isLoss = true): void {
     if (this.ended.signal.aborted) return;
@@ -108,12 +113,12 @@ export class Lease {
 
   /** Gives the lock to a block, which must be the only one. */
   enter(): void {
-    if (this.isInBlock || this.#released) {
+    if (this.#isInBlock || this.#released) {
       const form = "write `await using held = await locks.lock(name)` or `locks.withLock(name, work)` for each block";
       throw new UsageError(`${this.request.title} was acquired once, and another block has used that; ${form}`);
     }
     if (!this.isLive()) throw this.ended.signal.reason;
-    this.isInBlock = true;
+    this.#isInBlock = true;
   }
 
   release(): Promise<void> {
@@ -122,15 +127,11 @@ export class Lease {
 
   async #release(): Promise<void> {
     const wasHeld = this.isLive();
-    this.isInBlock = false;
+    this.#isInBlock = false;
     this.end("it was released", false);
-    const wasKnown = await this.free();
+    const wasKnown = await release(this.leases.nodes, this.request, this.token).finally(() => this.#forget());
     if (!wasHeld) throw this.ended.signal.reason;
     if (!wasKnown) throw this.#error("another client has ended it");
-  }
-
-  free(): Promise<boolean> {
-    return release(this.leases.nodes, this.request, this.token).finally(() => this.#forget());
   }
 
   #forget(): void {
@@ -156,17 +157,6 @@ export class Leases {
     this.#groups.set(shortestTtlMs, group);
     this.open.add(lease);
     group.add(lease);
-  }
-
-  /** Ends all holds. A lock that a block uses is released at the end of that block. */
-  async close(): Promise<void> {
-    const all = [...this.open];
-    all.forEach((it) => it.end("the client was closed"));
-    const idle = all.filter((it) => !it.isInBlock);
-    const end = performance.now() + this.nodes.settings.timeoutMs;
-    while (idle.length > 0 && performance.now() < end) {
-      await Promise.all(idle.splice(0, PARALLEL_RELEASES).map((it) => it.free()));
-    }
   }
 }
 

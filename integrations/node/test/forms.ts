@@ -25,19 +25,52 @@ test("a grant has one block, and does not show its owner", async () => {
   await assert.rejects(block(held), { name: "UsageError", message: /withLock/ });
 });
 
-test("close releases a lock whose work has ended, and keeps that of a block", async () => {
+test("close reports the loss and leaves the release to the work", async () => {
   const [locks, name, losses] = [client(), randomUUID(), [] as string[]];
   await locks.withLock(`${name}/released`, (held) => held.onLost((loss) => losses.push(loss.message)));
-  const idle = await locks.lock(`${name}/idle`, { ttlMs });
+  const plain = await locks.lock(`${name}/plain`, { ttlMs });
   await assert.rejects(async () => {
     await using held = await locks.lock(name, { ttlMs });
     held.onLost((loss) => losses.push(loss.message));
     await locks.close();
-    assert.deepEqual([await other.get(idle.name), await other.check(name, held.token)], [null, true]);
+    assert.deepEqual([await other.check(plain.name, plain.token), await other.check(name, held.token)], [true, true]);
   }, /^LockLost/);
   assert.deepEqual(losses, [`${name} is no longer held: the client was closed`]);
   assert.equal(await other.get(name), null);
-  await assert.rejects(block(idle), { name: "LockLost" });
+  await assert.rejects(block(plain), { name: "LockLost" });
+  await assert.rejects(plain.release(), { name: "LockLost" });
+  assert.equal(await other.get(plain.name), null);
+});
+
+test("tryWithLock runs its work only with the lock, and passes on the errors of the work", async () => {
+  const name = randomUUID();
+  const inner = () => other.tryWithLock(name, () => assert.fail("the work runs"));
+  assert.deepEqual(await other.tryWithLock(name, { ttlMs }, inner), { value: null });
+  const refused = () => other.lock(name, { waitMs: 0 });
+  await assert.rejects(other.tryWithLock(name, { ttlMs }, refused), { name: "NotAcquired" });
+  assert.equal(await other.get(name), null);
+});
+
+test("await using with the result of tryLock shows the right form", async () => {
+  const warnings: Error[] = [];
+  process.on("warning", (it) => warnings.push(it));
+  await block((await other.tryLock(randomUUID(), { ttlMs }))!);
+  assert.match(String(warnings), /tryWithLock/);
+});
+
+test("work that returns a generator is refused", async () => {
+  const name = randomUUID();
+  function* rows() {
+    yield 1;
+  }
+  async function* later() {
+    yield 1;
+  }
+  for (const work of [rows, later, async () => later()] as (() => unknown)[]) {
+    await assert.rejects(other.withLock(name, { ttlMs }, work), { name: "UsageError" });
+    await assert.rejects(fencedTransaction(database, TOKEN, work, { resource: name }), { name: "UsageError" });
+  }
+  assert.equal(await other.get(name), null);
 });
 
 test("many calls take turns, and a wait ends in time while it queues in the process", async () => {
@@ -91,6 +124,7 @@ test("a fenced update accepts the first and an equal token, and refuses an older
   await assert.rejects(update(TOKEN - 1n, { set: { select: "late" } }), { name: "StaleToken" });
   await assert.rejects(update(TOKEN, { where: { id: 4 } }), { name: "RowMissing" });
   await assert.rejects(update(TOKEN, { where: { stock: 7 } }), { name: "UsageError" });
+  assert.equal((await database.query(`SELECT 1 FROM "o""dd" WHERE last_fencing_token IS NULL`)).rowCount, 2);
   await assert.rejects(update(TOKEN, { where: { id: undefined } }), { name: "InvalidArgument" });
   const { rows } = await database.query(`SELECT * FROM "o""dd" WHERE id = 1`);
   assert.deepEqual(rows, [{ id: 1, select: "'; --", stock: 4, last_fencing_token: String(TOKEN) }]);
@@ -114,4 +148,35 @@ test("a fenced transaction commits unless its token is stale or its work fails",
   await assert.rejects(insert(held, 1), /duplicate key/);
   await assert.rejects(insert(held, 3, "SELECT 1 / 0"), /rolled back/);
   assert.deepEqual((await database.query("SELECT id FROM payments")).rows, [{ id: 1 }]);
+});
+
+test("a fenced update refuses a text column for the token", async () => {
+  await database.query("CREATE TABLE texts (id int, last_fencing_token text); INSERT INTO texts VALUES (1, '10')");
+  await assert.rejects(fencedUpdate(database, 9n, "texts", { where: { id: 1 } }), /text/);
+});
+
+test("a connection has one fenced transaction at a time", async () => {
+  const connection = await database.connect();
+  const run = (work = async () => {}) => fencedTransaction(connection, TOKEN, work, { resource: "one" });
+  try {
+    await Promise.all([run(), assert.rejects(run(), { name: "UsageError" })]);
+    await run(() => assert.rejects(run(), { name: "UsageError" }));
+  } finally {
+    connection.release();
+  }
+});
+
+test("a broken connection fails the transaction, not the process", async () => {
+  const transaction = fencedTransaction(
+    database,
+    TOKEN,
+    async (sql) => {
+      const ended = new Promise((end) => (sql as pg.Client).once("end", () => end(null)));
+      const { rows } = await sql.query("SELECT pg_backend_pid() AS pid");
+      await database.query("SELECT pg_terminate_backend($1)", [rows[0].pid]);
+      await ended;
+    },
+    { resource: "broken" },
+  );
+  await assert.rejects(transaction, /not queryable/);
 });

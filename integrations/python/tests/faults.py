@@ -41,7 +41,7 @@ class Faults(unittest.TestCase):
     def test_a_cancellation_after_the_grant_ends_the_renewals_although_its_request_fails(self):
         node = self.node(lambda path: (403, {"reason": "ACCESS_DENIED"}) if "give-up" in path else GRANT)
         with holdfast.connect(node, timeout=60) as locks:
-            acquire = Acquire(locks._process(), threading.current_thread(), ["a"], ttl=600)
+            acquire = Acquire(locks._process(), ["a"], ttl=600)
             held = holdfast.Held(acquire.run())
             with self.assertLogs("holdfast"):
                 acquire.cancel()
@@ -77,13 +77,14 @@ class Faults(unittest.TestCase):
             before = locks.lock("a", ttl=600)
             self.assertEqual(self.requests[-1][1]["Holdfast-Cluster-Id"], "old")
             cluster[0] = "new"
-            self.assertTrue(locks.lock("b", ttl=600).is_held)
+            with locks.lock("b", ttl=600) as after:
+                self.assertTrue(after.is_held)
             self.assertRaisesRegex(holdfast.LockLost, "cluster was replaced", before.check)
 
     def test_a_step_of_the_wall_clock_ends_no_lock(self):
         with holdfast.connect(self.node(lambda _: GRANT), timeout=60) as locks:
-            held = locks.lock("a", ttl=600)
-            with patch("time.time", return_value=time.time() + 3600):
+            later = time.time() + 3600
+            with locks.lock("a", ttl=600) as held, patch("time.time", return_value=later):
                 self.assertTrue(held.is_held)
 
     def test_an_invalid_endpoint_is_reported_without_its_credentials(self):

@@ -1,14 +1,16 @@
 """The forms in which programs use locks, with the cluster of HOLDFAST_HTTP_ENDPOINTS. ClientScenariosIT runs this."""
 
 import asyncio
+import contextlib
 import datetime
+import gc
 import subprocess
 import sys
 import threading
 import time
 import unittest
 import uuid
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 
 import holdfast
 import holdfast.aio
@@ -22,6 +24,10 @@ def until(condition):
     while not condition():
         assert time.monotonic() < end, "the condition is still false"
         time.sleep(0.02)
+
+
+async def async_generator():
+    yield
 
 
 class WithCluster:
@@ -88,31 +94,80 @@ class Threads(WithCluster, unittest.TestCase):
         lock = self.locks.mutex(self.name, ttl=TTL)
         for form in (lambda: lock(coroutine), lambda: lock(generator), lock(lambda: coroutine())):
             self.assertRaises(UsageError, form)
+        for function in (generator, async_generator, contextlib.contextmanager(generator), Future):
+            self.assertRaisesRegex(UsageError, "after the release", lock(lambda it=function: it()))
+        self.assertRaises(UsageError, lock(lambda: map(print, [1])))
         self.assertRaisesRegex(UsageError, "@locks.mutex", self.locks.lock(self.name, ttl=TTL), print)
         self.assert_free()
 
-    def test_close_keeps_the_lock_of_another_thread_and_releases_that_of_its_own(self):
-        with ThreadPoolExecutor(1) as thread:
-            held, losses = thread.submit(self.locks.lock, self.name + "/busy", ttl=TTL).result(), []
-            held.on_lost(losses.append)
-            self.locks.lock(self.name, ttl=TTL)
-            self.locks.close()
-            self.assert_free()
-            self.assertTrue(self.other.check(held.name, held.token))
-            until(lambda: losses)
-            self.assertRaisesRegex(LockLost, "closed", held.release)
-            self.assertIsNone(self.other.get(held.name))
+    def test_a_generator_releases_its_own_grant_in_any_thread(self):
+        lock = self.locks.mutex(self.name, ttl=TTL, capacity=2)
+
+        def block():
+            with lock:
+                yield
+
+        def stack():
+            with contextlib.ExitStack() as exits:
+                exits.enter_context(lock)
+                yield
+
+        def calls():
+            lock.acquire()
+            try:
+                yield
+            finally:
+                lock.release()
+
+        for generator in (block(), stack(), calls()):
+            with ThreadPoolExecutor(1) as thread:
+                thread.submit(next, generator).result()
+            with lock as own:
+                generator.close()
+                self.assertEqual([it.token for it in self.other.get(self.name).holders], [own.token])
+
+    def test_an_acquire_without_arguments_never_returns_false(self):
+        lock = self.locks.mutex(self.name, wait=0.1)
+        with self.other.lock(self.name, ttl=TTL):
+            self.assertRaises(NotAcquired, lock.acquire)
+            self.assertFalse(lock.acquire(timeout=0.1))
+
+    def test_the_grant_of_an_ended_thread_is_lost_and_expires(self):
+        lock = self.locks.mutex(self.name, ttl=TTL)
+        with self.assertLogs("holdfast"):
+            with ThreadPoolExecutor(1) as thread:
+                held = thread.submit(lambda: lock.acquire() and lock.held).result()
+            self.assertTrue(held.lost.wait(30))
+        self.assertRaisesRegex(LockLost, "has ended without", held.check)
+        self.assertTrue(self.other.check(self.name, held.token))
+
+    def test_a_dropped_grant_stays_held_with_a_warning(self):
+        with self.assertWarnsRegex(RuntimeWarning, "with held"):
+            self.assertTrue(self.locks.try_lock(self.name, ttl=TTL))
+            gc.collect()
+        self.assertIsNotNone(self.other.get(self.name))
+
+    def test_close_reports_the_loss_and_leaves_the_release_to_the_work(self):
+        held, losses = self.locks.lock(self.name, ttl=TTL), []
+        held.on_lost(losses.append)
+        self.locks.close()
+        self.assertTrue(self.other.check(held.name, held.token))
+        until(lambda: losses)
+        self.assertRaisesRegex(LockLost, "closed", held.release)
+        self.assert_free()
 
     def test_the_end_of_the_program_keeps_the_lock_of_a_working_thread(self):
         program = f"""if True:
             import holdfast, threading
-            def work():
-                with holdfast.connect(timeout=60).lock("{self.name}", ttl=600):
+            def work(held):
+                with locks.lock("{self.name}", ttl=600):
                     started.set(), threading.Event().wait()
-            started = threading.Event()
-            threading.Thread(target=work, daemon=True).start(), started.wait()"""
+            locks, started = holdfast.connect(timeout=60), threading.Event()
+            passed = locks.lock("{self.name}/passed", ttl=600)
+            threading.Thread(target=work, args=(passed,), daemon=True).start(), started.wait()"""
         subprocess.run([sys.executable, "-B", "-c", program], check=True, timeout=120)
         self.assertIsNotNone(self.other.get(self.name))
+        self.assertIsNotNone(self.other.get(self.name + "/passed"))
 
     def test_the_child_of_a_fork_without_hooks_takes_and_releases_its_own_lock(self):
         program = f"""if True:
@@ -160,18 +215,32 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
         self.addAsyncCleanup(self.locks.close)
 
     async def test_a_block_of_try_lock_starts_without_the_lock_only_if_it_tests_that(self):
-        self.other.lock(self.name, ttl=TTL)
+        other = self.other.lock(self.name, ttl=TTL)
+        self.addCleanup(other.release)
         async with self.locks.try_lock(self.name) as held:
             if held:
                 self.fail("the work runs")
-        async with self.locks.try_lock(self.name) as held:
-            name = self.name
-            if held is not None:
-                self.fail(name)
-        # fmt: off
-        async with self.locks.try_lock(self.name) as held: name = "busy" if not held else held.name
-        # fmt: on
-        self.assertEqual(name, "busy")
+        for _ in range(1):
+            async with self.locks.try_lock(
+                self.name,
+            ) as held:
+                if held is None:
+                    continue
+                self.fail("the work runs")
+        with self.assertRaises(NotAcquired):
+            async with self.locks.try_lock(self.name) as held:
+                self.assertIsNotNone(held, "the work runs before the test")
+                if held:
+                    pass
+        with self.assertRaises(NotAcquired):
+            async with self.locks.try_lock(self.name) as held:
+                token = held.token if held else None
+                self.fail(f"the work runs with {token}")
+        with self.assertRaises(NotAcquired):
+            async with self.locks.try_lock(self.name) as held:
+                if not held:
+                    pass
+                self.fail("the work runs after the test")
         with self.assertRaisesRegex(NotAcquired, "held = await"):
             async with self.locks.try_lock(self.name):
                 self.fail("the block runs")
@@ -181,6 +250,60 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
         held = await self.locks.try_lock(self.name)
         if held:
             self.fail("the work runs")
+
+    async def test_a_generator_releases_its_own_grant_in_any_task(self):
+        lock = self.locks.mutex(self.name, ttl=TTL, capacity=2)
+
+        async def block():
+            async with lock:
+                yield
+
+        async def stack():
+            async with contextlib.AsyncExitStack() as exits:
+                await exits.enter_async_context(lock)
+                yield
+
+        async def calls():
+            await lock.acquire()
+            try:
+                yield
+            finally:
+                await lock.release()
+
+        for generator in (block(), stack(), calls()):
+            await asyncio.ensure_future(generator.__anext__())
+            async with lock as own:
+                await generator.aclose()
+                self.assertEqual([it.token for it in self.other.get(self.name).holders], [own.token])
+
+    async def test_the_decorator_refuses_a_result_that_works_later(self):
+        async def returns(function):
+            return function()
+
+        lock = self.locks.mutex(self.name, ttl=TTL)
+        for function in (async_generator, lambda: asyncio.sleep(0), lambda: (it for it in [1])):
+            with self.assertRaisesRegex(UsageError, "after the release"):
+                await lock(returns)(function)
+        with self.assertRaisesRegex(UsageError, "after the release"):
+            await lock(lambda: async_generator())()
+        self.assert_free()
+
+    async def test_an_acquire_without_arguments_never_returns_false(self):
+        lock = self.locks.mutex(self.name, wait=0.1)
+        with self.other.lock(self.name, ttl=TTL):
+            self.assertFalse(await lock.acquire(timeout=0.1))
+            with self.assertRaises(NotAcquired):
+                await lock.acquire()
+
+    async def test_the_grant_of_an_ended_task_is_lost(self):
+        async def forget():
+            await lock.acquire()
+            return lock.held
+
+        lock = self.locks.mutex(self.name, ttl=TTL)
+        with self.assertLogs("holdfast"):
+            held = await asyncio.create_task(forget())
+            await asyncio.wait_for(held.lost.wait(), 30)
 
     async def test_a_call_without_await_is_neither_true_nor_silent(self):
         lock = self.locks.mutex(self.name)
@@ -226,7 +349,7 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
         self.assert_free()
 
     async def test_waits_end_in_time_also_while_they_queue_in_the_process(self):
-        self.other.lock(self.name, ttl=TTL, label="the other")
+        self.addCleanup(self.other.lock(self.name, ttl=TTL, label="the other").release)
         long = [asyncio.create_task(self.locks.lock(self.name, ttl=TTL)) for _ in range(8)]
         await asyncio.sleep(0)
         with self.assertRaisesRegex(NotAcquired, "not granted in time; it is locked by the other"):
@@ -240,9 +363,13 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
         losses = asyncio.Queue()
         async with self.locks.lock(self.name + "/released", ttl=TTL) as held:
             held.on_lost(losses.put_nowait)
-        (await self.locks.lock(self.name, ttl=TTL)).on_lost(losses.put_nowait)
+        held = await self.locks.lock(self.name, ttl=TTL)
+        held.on_lost(losses.put_nowait)
         await self.locks.close()
         self.assertIn("closed", str(await asyncio.wait_for(losses.get(), 60)))
+        self.assertTrue(self.other.check(self.name, held.token))
+        with self.assertRaises(LockLost):
+            await held.release()
         self.assert_free()
 
     async def test_an_observer_sees_each_leader(self):
@@ -251,6 +378,7 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
         held = self.other.elect(self.name, "a:1", ttl=TTL)
         self.assertEqual(await leaders.__anext__(), ("a:1", held.token))
         await leaders.aclose()
+        held.release()
 
 
 if __name__ == "__main__":

@@ -2,6 +2,8 @@
 
 import os
 import sqlite3
+import sys
+import types
 import unittest
 from urllib.parse import parse_qs, urlsplit
 
@@ -55,6 +57,16 @@ class Updates:
         self.assertRaises(InvalidArgument, self.update, TOKEN, where={})
         self.assertRaises(InvalidArgument, self.update, None)
 
+    def test_a_condition_for_several_rows_writes_none(self):
+        self.update(TOKEN, where={"id": 2})
+        for token in (TOKEN - 1, TOKEN):
+            self.assertRaises(UsageError, self.update, token, {COLUMN: "both"}, where={"stock": 5})
+        self.commit()
+        self.assertEqual(self.row(), (None, 5, None))
+
+    def test_only_the_guard_sets_the_token(self):
+        self.assertRaises(InvalidArgument, self.update, TOKEN, add={"LAST_FENCING_TOKEN": 0})
+
 
 class Transactions(Updates):
     def transaction(self, token, value):
@@ -80,10 +92,50 @@ class Sqlite(Updates, unittest.TestCase):
     def admin(self, sql):
         return self.database.execute(sql).fetchall()
 
+    def test_tokens_in_a_text_column_are_compared_as_numbers(self):
+        self.update(10, column=COLUMN)
+        self.assertRaises(StaleToken, self.update, 9, column=COLUMN)
+        self.update(100, column=COLUMN)
+
+    def test_an_unknown_column_is_not_a_string(self):
+        self.assertRaises(sqlite3.OperationalError, self.update, TOKEN, where={"id": 1, "typo": "typo"})
+
+
+class ChangedRows(unittest.TestCase):
+    """A fake of a driver for MySQL, which does not count a row whose values stay the same."""
+
+    def test_a_repeated_write_is_accepted_unless_the_present_token_is_newer(self):
+        class Cursor:
+            rowcount, description = 0, True
+
+            def execute(self, sql, _):
+                self.fetchall = lambda: [(present if sql.endswith("FOR UPDATE") else TOKEN,)]
+
+            def close(self):
+                pass
+
+        sys.modules["fakemysql"] = types.SimpleNamespace(paramstyle="format")
+        database = type("Connection", (), {"__module__": "fakemysql", "cursor": Cursor})()
+        present = TOKEN
+        fenced_update(database, TOKEN, "orders", where={"id": 1})
+        present = TOKEN + 1
+        self.assertRaises(StaleToken, fenced_update, database, TOKEN, "orders", where={"id": 1})
+
 
 class Psycopg(Transactions, unittest.TestCase):
     def connect(self):
         return psycopg2.connect(URL)
+
+    def test_an_inner_transaction_cannot_commit_the_outer_one(self):
+        with fenced_transaction(self.database, TOKEN, self.id()):
+            self.assertRaisesRegex(UsageError, "already", self.transaction, TOKEN, "inner")
+
+    def test_a_write_after_a_commit_in_the_block_is_still_fenced(self):
+        with self.assertRaises(StaleToken), fenced_transaction(self.database, TOKEN, self.id()):
+            self.commit()
+            self.admin(f"SELECT holdfast.require('{self.id()}', {TOKEN + 1})")
+            self.update(TOKEN, {COLUMN: "late"})
+        self.assertIsNone(self.row()[0])
 
     def test_a_transaction_refuses_autocommit(self):
         self.database.autocommit = True

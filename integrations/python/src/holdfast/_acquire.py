@@ -12,7 +12,7 @@ from datetime import timedelta
 from typing import TypedDict, Union
 
 from ._errors import HoldfastError, InvalidArgument, NotAcquired, Unavailable
-from ._leases import Lease, Leases, Request, Signal, Worker, new_id
+from ._leases import Lease, Leases, Request, Signal, new_id
 from ._nodes import MAX_ATTEMPT_SECONDS, Answer, Json, Nodes, now
 
 Seconds = Union[float, timedelta]
@@ -70,8 +70,8 @@ class Process(Leases):
         self.queues: dict[str, list[Acquire]] = {}
         self.open_waits = threading.Semaphore(MAX_OPEN_WAITS)
 
-    def close(self, caller: Worker, is_exit: bool = False) -> None:
-        """Ends all waits and holds. Releases a lock only if no work can still rely on it."""
+    def close(self, has_work_ended: bool = False) -> None:
+        """Ends all waits and holds. A lock stays taken for its work, until that releases it or the lease expires."""
         with self.lock:
             self.is_closed = True
             waits = [it for queue in self.queues.values() for it in queue if not it.lease]
@@ -82,7 +82,7 @@ class Process(Leases):
             lease.end("the client was closed")
         end = now() + self.timeout
         for lease in leases:
-            if now() < end and (is_exit or not lease.is_in_block) and not lease.has_other_worker(caller):
+            if has_work_ended and now() < min(end, lease.deadline):
                 lease.free()
         for wait in waits:
             if now() < end:
@@ -96,7 +96,6 @@ class Acquire:
     def __init__(
         self,
         process: Process,
-        worker: Worker,
         names: list[str],
         is_renewed: bool = True,
         /,
@@ -116,7 +115,7 @@ class Acquire:
             raise InvalidArgument("permits needs a capacity, and a semaphore cannot be shared")
         self.request = Request(names, round(seconds("ttl", ttl, 0.1, 86_400), 3))
         self.lease: Lease | None = None
-        self._process, self._worker, self._is_renewed = process, worker, is_renewed
+        self._process, self._is_renewed = process, is_renewed
         self._max_wait = math.inf if wait is None else seconds("wait", wait, 0)
         self._end = now() + self._max_wait
         self._progress = math.inf if progress_within is None else seconds("progress_within", progress_within, 0.001)
@@ -230,7 +229,7 @@ class Acquire:
             if self._is_overdue():
                 raise Unavailable(f"the answers take more than half of the TTL of {self.request.ttl} s", "UNAVAILABLE")
             return  # the same request renews the lease or reports its end
-        lease = Lease(self._process, self.request, answer, self._progress, self._worker)
+        lease = Lease(self._process, self.request, answer, self._progress)
         with self._process.lock:  # so that `cancel` and `close` either prevent the hold or find it
             if self._is_over():
                 return

@@ -117,7 +117,7 @@ class Client:
         progress_within: renews the lock only while `Held.progress` is called at least this often, in seconds.
         """
         options = ttl, wait, shared, capacity, permits, value, label, progress_within
-        return Held(Acquire(self._process(), threading.current_thread(), [name], True, *options).run())
+        return Held(Acquire(self._process(), [name], True, *options).run())
 
     def try_lock(self, name: str, *, wait: Seconds = 0, **options: Unpack[TryOptions]) -> Held | None:
         """Like `lock`, but does not wait by default, and returns None if another client holds the lock."""
@@ -128,7 +128,7 @@ class Client:
 
     def lock_all(self, names: Iterable[str], **options: Unpack[Options]) -> Held:
         """Takes all of several locks or none, with one token. Such calls cannot deadlock each other."""
-        return Held(Acquire(self._process(), threading.current_thread(), name_list(names), **options).run())
+        return Held(Acquire(self._process(), name_list(names), **options).run())
 
     def mutex(self, name: str, **options: Unpack[Options]) -> Mutex:
         """Returns a reusable lock, which is also a decorator. It acquires nothing yet."""
@@ -136,9 +136,8 @@ class Client:
 
     def lease(self, name: str, *, ttl: Seconds, value: str = "", label: str | None = None) -> int | None:
         """Takes a lock for `ttl`, without renewal or release. Returns its token, or None if the lock is held."""
-        worker = threading.current_thread()
         try:
-            return Acquire(self._process(), worker, [name], False, ttl, 0, value=value, label=label).run().token
+            return Acquire(self._process(), [name], False, ttl, 0, value=value, label=label).run().token
         except NotAcquired:
             return None
 
@@ -184,10 +183,9 @@ class Client:
     def close(self) -> None:
         """Ends all waits, and reports all locks as lost. The end of the program does this too.
 
-        A lock that a block or another thread still uses is released when that work ends, or it expires. All other
-        locks are released now.
+        It frees no lock, because work can still rely on it. The end of its block or `release` does that, or it expires.
         """
-        self._process().close(threading.current_thread())
+        self._process().close()
 
     def __enter__(self) -> Client:  # noqa: PYI034 (Self needs Python 3.11)
         return self
@@ -219,5 +217,8 @@ def _leader(answer: Json) -> Leader | None:
 
 @atexit.register
 def _close_all() -> None:
+    # Any thread of the program that still runs can have been given a lock.
+    others = [it for it in threading.enumerate() if it is not threading.current_thread()]
+    has_work_ended = all(it.name.startswith("holdfast-") for it in others)
     for client in list(_clients):
-        client._process().close(threading.current_thread(), is_exit=True)
+        client._process().close(has_work_ended)

@@ -66,13 +66,13 @@ class Request:
 class Lease:
     """A granted request with its deadline. Any thread can use it."""
 
-    def __init__(self, leases: Leases, request: Request, grant: Answer, progress_within: float, worker: Worker) -> None:
+    def __init__(self, leases: Leases, request: Request, grant: Answer, progress_within: float) -> None:
         granted = grant.body["granted"]
         self.request, self.token = request, int(granted["token"])
         self.ended, self.revoked = Signal(), Signal()
         self.notice: Notice | None = None
-        self.workers = {worker}
-        """The threads or tasks whose work can rely on the lock."""
+        self.worker: Worker | None = None
+        """The only thread or task that can release the lock, if others cannot."""
         self.is_in_block = False
         self.progressed_at = now()
         self.refused_at: float | None = None
@@ -107,6 +107,10 @@ class Lease:
             self.lose(f"it was revoked ({self.notice.reason})" if self.notice else cause)
         return not self._cause
 
+    def is_renewed(self) -> bool:
+        """Takes no lock, so that a finalizer can call it."""
+        return not self._cause and not self._leases.route.is_inherited
+
     def is_held(self) -> bool:
         """Like `is_live`, for the threads of the program."""
         if self.group and self.is_live():
@@ -133,7 +137,7 @@ class Lease:
         self.ended.set()
         return True
 
-    def enter(self, worker: Worker, right_form: str) -> None:
+    def enter(self, right_form: str) -> None:
         """Gives the lock to a block, which must be the only one."""
         if self._leases.route.is_inherited:
             raise self.error()
@@ -144,7 +148,6 @@ class Lease:
                     " each block, or keep the reusable lock of `locks.mutex(name)`"
                 )
             self.is_in_block = True
-            self.workers = {worker}
         if not self.is_live():
             self.is_in_block = False
             raise self.error()
@@ -156,7 +159,7 @@ class Lease:
         with self._leases.lock:
             if self._is_released:
                 return lambda: None
-            self._is_released, self.is_in_block, self.workers = True, False, set()
+            self._is_released, self.is_in_block = True, False
         was_held = self.is_live() and self.end(_RELEASED)
 
         def finish() -> None:
@@ -173,14 +176,15 @@ class Lease:
         self._leases.open.discard(self)
         return was_known
 
-    def has_other_worker(self, caller: Worker) -> bool:
-        return any(it is not caller and _is_running(it) for it in list(self.workers))
+    def check_worker(self) -> None:
+        """Lets the lease expire if nobody can release it. The worker can have passed its work on, so it stays taken."""
+        if self.worker and has_ended(self.worker):
+            log.warning("%s expires, because its thread or task has ended without `release()`", self.request.title)
+            self.lose("its thread or task has ended without a release")
 
 
-def _is_running(worker: Worker) -> bool:
-    if isinstance(worker, threading.Thread):
-        return worker in threading.enumerate()
-    return not worker.done() and worker.get_loop().is_running()
+def has_ended(worker: Worker) -> bool:
+    return worker not in threading.enumerate() if isinstance(worker, threading.Thread) else worker.done()
 
 
 class Leases:
@@ -263,6 +267,8 @@ class RenewalGroup:
         self._route.close()
 
     def _expire(self, leases: list[Lease]) -> None:
+        for lease in leases:
+            lease.check_worker()
         self._deadline_moved.wait(min([self._tick, *(it.deadline - now() for it in leases)]))
         self._deadline_moved.clear()
 

@@ -17,12 +17,12 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from . import _client
 from ._acquire import MAX_OPEN_WAITS, Acquire, ElectOptions, Options, Seconds, TryOptions, name_list
-from ._bytecode import tests_result
 from ._client import Leader, LockInfo
 from ._errors import Denied, HoldfastError, InvalidArgument, LockLost, NotAcquired, Unavailable, UsageError
-from ._held import F, HeldState
-from ._leases import Lease, Signal, Worker
+from ._held import BoundAtEntry, Caller, F, HeldState, MutexState, finished, is_attempt, too_late
+from ._leases import Lease, Signal
 from ._nodes import now
+from ._syntax import handles_none
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -78,12 +78,6 @@ class _Threads:
                 result.set_exception(e)
 
 
-def _caller() -> Worker:
-    with suppress(RuntimeError):  # no event loop runs
-        return asyncio.current_task() or threading.current_thread()
-    return threading.current_thread()
-
-
 def _in_loop(callback: Callable[..., object]) -> Callable[..., None]:
     """Returns a function for any thread, which runs the callback in the present event loop."""
     loop = asyncio.get_running_loop()
@@ -111,8 +105,8 @@ async def _wait(signal: Signal, seconds: float) -> None:
 class _Call(Coroutine[Any, Any, _T]):
     """A coroutine that raises an error if the program tests it instead of its result."""
 
-    def __init__(self, text: str, start: Callable[[Worker], Coroutine[Any, Any, _T]]) -> None:
-        self._text, self._start, self._worker = text, start, _caller()
+    def __init__(self, text: str, start: Callable[[], Coroutine[Any, Any, _T]]) -> None:
+        self._text, self._start = text, start
         self._running: Coroutine[Any, Any, _T] | None = None
         self._is_used = False
 
@@ -122,7 +116,7 @@ class _Call(Coroutine[Any, Any, _T]):
                 f"the result of {self._text} can be used once; call it again for each block, or keep the reusable lock"
                 " of `locks.mutex(name)`"
             )
-        self._is_used, self._running = True, self._start(self._worker)
+        self._is_used, self._running = True, self._start()
         return self._running
 
     def __await__(self) -> Generator[Any, None, _T]:
@@ -153,13 +147,14 @@ class _Locking(_Call[_T]):
     """A call for `await`, for one `async with`, or for use as a decorator."""
 
     def __aenter__(self) -> Coroutine[Any, Any, _T]:
-        return self._enter(self._begin(), sys._getframe(1))
+        block = sys._getframe(1)
+        return self._enter(self._begin(), block.f_code.co_filename, block.f_lineno)
 
-    async def _enter(self, acquire: Awaitable[_T], block: Any) -> _T:
+    async def _enter(self, acquire: Awaitable[_T], file: str, line: int) -> _T:
         self._held = held = await acquire
         if isinstance(held, Held):
             await held.__aenter__()
-        elif not tests_result(block):
+        elif not handles_none(file, line):
             raise NotAcquired(
                 "another client holds the lock, and this block would run without it; write"
                 f" `held = await {self._text}`, and then `if held: async with held:`",
@@ -178,12 +173,13 @@ class _Locking(_Call[_T]):
 
 def _decorate(function: F, block: Callable[[], Any]) -> F:
     if inspect.isasyncgenfunction(inspect.unwrap(function)):
-        raise UsageError("the body of a generator would run after the release; write `async with` inside it")
+        raise too_late(function)
 
     @functools.wraps(function)
     async def locked(*arguments: Any, **keywords: Any) -> Any:
         async with block():
-            return await function(*arguments, **keywords)
+            result = function(*arguments, **keywords)
+            return finished(function, await result if inspect.isawaitable(result) else result)
 
     return cast(F, locked)
 
@@ -217,7 +213,7 @@ class Held(HeldState):
         return self._threads.run(self._lease.begin_release())
 
     async def __aenter__(self) -> Held:  # noqa: PYI034 (Self needs Python 3.11)
-        self._lease.enter(_caller(), "`async with locks.lock(name):`")
+        self._lease.enter("`async with locks.lock(name):`")
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
@@ -225,60 +221,60 @@ class Held(HeldState):
             await self.release()
 
 
-class Mutex:
+class Mutex(MutexState[Held]):
     """A reusable lock like `asyncio.Lock`, and a decorator. Each task gets its own grant, and releases it."""
 
-    def __init__(self, client: Client, name: str, options: Options) -> None:
-        self.name = name
-        self._client, self._options = client, options
-        self._held: dict[Worker, Held] = {}
+    _WORKER, _BLOCK = "task", "`async with lock:`"
 
-    @property
-    def held(self) -> Held:
-        """The grant of the calling task, with its token."""
-        if _caller() not in self._held:
-            raise UsageError(f"this task has not acquired {self.name}; write `async with lock:`")
-        return self._held[_caller()]
+    def __init__(self, client: Client, name: str, options: Options) -> None:
+        super().__init__(name, options)
+        self._client = client
+
+    @staticmethod
+    def _caller() -> Caller:
+        with suppress(RuntimeError):  # no event loop runs
+            return os.getpid(), asyncio.current_task() or threading.current_thread()
+        return os.getpid(), threading.current_thread()
 
     def acquire(self, blocking: bool = True, timeout: Seconds | None = None) -> Coroutine[Any, Any, bool]:
-        """Returns false if the lock was not granted in time. Without a `timeout`, the option `wait` applies."""
-        wait = 0 if not blocking else self._options.get("wait") if timeout in (-1, None) else timeout
+        """Returns false only with `blocking=False` or a `timeout`. After the option `wait`, it raises `NotAcquired`."""
+        caller, frame = self._caller(), sys._getframe(1)  # `wait_for` can run the call in another task
 
-        async def run(task: Worker) -> bool:
-            return await _or_none(self._enter(task, wait)) is not None
+        async def run() -> bool:
+            entry = self._enter(caller, blocking, timeout)
+            if not await (_or_none(entry) if is_attempt(blocking, timeout) else entry):
+                return False
+            self._await_release(caller, frame)
+            return True
 
         return _Call("lock.acquire()", run)
 
-    async def _enter(self, task: Worker, wait: Seconds | None) -> Held:
-        if task in self._held:
-            problem = f"this task holds {self.name} already, and the lock is not reentrant"
-            raise NotAcquired(problem, "HELD") if wait == 0 else UsageError(problem + "; pass `lock.held` on instead")
-        held = await self._client._hold([self.name], {**self._options, "wait": wait}, task)
-        self._held[task] = await held.__aenter__()
-        return held
-
-    def _leave(self) -> Held:
-        held = self.held
-        del self._held[_caller()]
+    async def _enter(self, caller: Caller, blocking: bool = True, timeout: Seconds | None = None) -> Held:
+        held = await self._client._hold([self.name], self._request(caller, blocking, timeout))
+        self._held[caller] = await held.__aenter__()
         return held
 
     def release(self) -> asyncio.Future[None]:
-        """Releases the grant of the calling task, like `Held.release`."""
-        return self._leave().release()
+        """Releases the grant of the calling task or generator, like `Held.release`."""
+        return self._leave(self._releaser(sys._getframe(1))).release()
 
     def locked(self) -> Coroutine[Any, Any, bool]:
         """Asks the cluster whether any client holds the lock."""
 
-        async def run(_: Worker) -> bool:
+        async def run() -> bool:
             return await self._client.leader(self.name) is not None
 
         return _Call("lock.locked()", run)
 
-    async def __aenter__(self) -> Held:
-        return await self._enter(_caller(), self._options.get("wait"))
+    def __aenter__(self) -> Coroutine[Any, Any, Held]:
+        return self._enter(self._caller())
 
-    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        await self._leave().__aexit__(kind)
+    if TYPE_CHECKING:
+
+        async def __aexit__(self, *_: object) -> None: ...
+
+    else:
+        __aexit__ = BoundAtEntry(Held.__aexit__)
 
     def __call__(self, function: F) -> F:
         """Runs each call of a coroutine function under the lock."""
@@ -304,8 +300,8 @@ class Client:
         # Open waits cannot fill the pool, so they never block the release for which they wait.
         return self._pools.get(os.getpid()) or self._pools.setdefault(os.getpid(), _Threads(MAX_OPEN_WAITS + 8))
 
-    async def _acquire(self, names: list[str], options: Mapping[str, Any], task: Worker, is_renewed: bool) -> Lease:
-        acquire = Acquire(self._client._process(), task, names, is_renewed, **options)
+    async def _acquire(self, names: list[str], options: Mapping[str, Any], is_renewed: bool) -> Lease:
+        acquire = Acquire(self._client._process(), names, is_renewed, **options)
         try:
             with acquire.in_local_queue():
                 while not acquire.lease:
@@ -318,16 +314,16 @@ class Client:
                 await self._threads.run(acquire.cancel)
             raise
 
-    async def _hold(self, names: list[str], options: Mapping[str, Any], task: Worker) -> Held:
-        return Held(await self._acquire(names, options, task, True), self._threads)
+    async def _hold(self, names: list[str], options: Mapping[str, Any]) -> Held:
+        return Held(await self._acquire(names, options, True), self._threads)
 
     def lock(self, name: str, **options: Unpack[Options]) -> _Locking[Held]:
-        return _Locking("locks.lock(name)", lambda task: self._hold([name], options, task))
+        return _Locking("locks.lock(name)", lambda: self._hold([name], options))
 
     def try_lock(self, name: str, *, wait: Seconds = 0, **options: Unpack[TryOptions]) -> _Locking[Held | None]:
-        """Gives None if another client holds the lock. A block that does not test this gets `NotAcquired` instead."""
+        """Gives None if another client holds the lock. A block without `if held:` gets `NotAcquired` instead."""
         every = dict(options, wait=wait)
-        return _Locking("locks.try_lock(name)", lambda task: _or_none(self._hold([name], every, task)))
+        return _Locking("locks.try_lock(name)", lambda: _or_none(self._hold([name], every)))
 
     def lock_all(self, names: Iterable[str], **options: Unpack[Options]) -> _Locking[Held]:
         return _Locking("locks.lock_all(names)", functools.partial(self._hold, name_list(names), options))
@@ -338,9 +334,9 @@ class Client:
     def lease(
         self, name: str, *, ttl: Seconds, value: str = "", label: str | None = None
     ) -> Coroutine[Any, Any, int | None]:
-        async def run(task: Worker) -> int | None:
+        async def run() -> int | None:
             options = {"ttl": ttl, "wait": 0, "value": value, "label": label}
-            lease = await _or_none(self._acquire([name], options, task, False))
+            lease = await _or_none(self._acquire([name], options, False))
             return lease.token if lease else None
 
         return _Call("locks.lease(name, ttl=...)", run)
@@ -364,7 +360,7 @@ class Client:
         return await self._threads.run(lambda: self._client.check(name, token))
 
     async def close(self) -> None:
-        await _Threads(1).run(functools.partial(self._client._process().close, _caller()))
+        await _Threads(1).run(self._client.close)
 
     async def __aenter__(self) -> Client:  # noqa: PYI034 (Self needs Python 3.11)
         return self

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import importlib
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, contextmanager
 from typing import Any
 
@@ -19,6 +19,7 @@ __all__ = ["RowMissing", "StaleToken", "fenced_transaction", "fenced_update"]
 
 _MAX_TRIES = 3  # the row can be added or changed between the update and the query that explains its failure
 _MARKERS = {"qmark": "?", "format": "%s", "pyformat": "%s", "numeric": ":{}", "named": ":p{}"}
+_transactions: dict[int, object] = {}  # the running ones, by the id of their connection
 
 
 def fenced_update(
@@ -40,7 +41,7 @@ def fenced_update(
     once: also refuses the same token, for a write that must not be repeated.
     """
     token, driver = _token(held), _driver(database)
-    if not where or column in {**(values or {}), **(add or {})}:
+    if not where or column.lower() in map(str.lower, [*(values or {}), *(add or {})]):
         raise InvalidArgument(f"`where` must select one row of {table}, and only the guard may set {column}")
     target, fence = ".".join(map(driver.quote, table.split("."))), driver.quote(column)
     assignments: dict[str, object] = {**(values or {})}
@@ -49,21 +50,28 @@ def fenced_update(
         sql = _Statement(driver)
         changes = [f"{driver.quote(name)} = {sql.bind(it)}" for name, it in assignments.items()]
         changes += [f"{driver.quote(name)} = {driver.quote(name)} + {sql.bind(it)}" for name, it in (add or {}).items()]
+        # `+ 0` prevents that tokens are compared as text. MySQL can read the target only in a derived table.
         count, _rows = sql.run(
             f"UPDATE {target} SET {', '.join(changes)} WHERE {sql.condition(where)}"
-            f" AND ({fence} IS NULL OR {fence} {'<' if once else '<='} {sql.bind(token)})"
+            f" AND ({fence} IS NULL OR {fence} + 0 {'<' if once else '<='} {sql.bind(token)})"
+            f" AND 1 = (SELECT n FROM (SELECT COUNT(*) AS n FROM {target} WHERE {sql.condition(where)}) matching)"
         )
         if count == 1:
             return
         if count != 0:
             raise UsageError(f"{count} rows of {table} were written, but `where` must select one; roll back", "", True)
         sql = _Statement(driver)
-        _count, rows = sql.run(f"SELECT {fence} FROM {target} WHERE {sql.condition(where)}")
+        not_from_snapshot = " FOR UPDATE" if driver.is_mysql else ""
+        _count, rows = sql.run(f"SELECT {fence} FROM {target} WHERE {sql.condition(where)}{not_from_snapshot}")
+        if len(rows) > 1:
+            raise UsageError(f"`where` selects {len(rows)} rows of {table}, so none was written; use a unique key")
         if not rows:
             raise RowMissing(f"{table} has no row with the given {', '.join(where)}", "MISSING")
-        newest = rows[0][0] or 0
+        newest = int(rows[0][0] or 0)
         if newest > token or (once and newest == token):
             raise _stale(table, token, newest)
+    if driver.is_mysql and newest == token:
+        return  # MySQL does not count a row that has these values already
     # The update sees the newer token and the query does not, because it reads from a snapshot.
     raise _stale(table, token, "a newer one")
 
@@ -80,15 +88,20 @@ def fenced_transaction(
     resources = [resource] if resource else sorted(held.names) if isinstance(held, HeldState) else []
     if not resources:
         raise InvalidArgument('a token needs a resource, as in fenced_transaction(database, token, "orders/42")')
-    with driver.transaction():
+
+    def present(again: bool) -> None:
         for name in resources:
             sql = _Statement(driver)
-            _, rows = sql.run(f"SELECT holdfast.present({sql.bind(name)}, {sql.bind(token)}, {sql.bind(not once)})")
+            _, rows = sql.run(f"SELECT holdfast.present({sql.bind(name)}, {sql.bind(token)}, {sql.bind(again)})")
             if rows[0][0] is not None:
                 raise _stale(name, token, rows[0][0])
+
+    with driver.transaction():
+        present(again=not once)
         if not driver.run("SELECT current_setting('holdfast.presented', true)", [])[1][0][0]:
             raise UsageError("the connection is in autocommit mode, so the token would protect nothing; switch it off")
         yield
+        present(again=True)  # the block can have committed, and then written in a new transaction
 
 
 def _token(held: HeldState | int) -> int:
@@ -125,7 +138,9 @@ class _Statement:
 class _DbApi:
     def __init__(self, database: Any, style: str, product: str) -> None:
         self.database, self.style = database, style
-        self._quote = "`" if "mysql" in product.lower() or "mariadb" in product else '"'
+        self.is_mysql = "mysql" in product.lower() or "mariadb" in product
+        # SQLite takes an unknown name in double quotes for a string.
+        self._quote = "`" if self.is_mysql or "sqlite" in product else '"'
 
     def quote(self, name: str) -> str:
         quoted = self._quote + name.replace(self._quote, 2 * self._quote) + self._quote
@@ -142,7 +157,7 @@ class _DbApi:
             return cursor.rowcount, [list(it.values() if isinstance(it, Mapping) else it) for it in rows]
 
     def transaction(self) -> Any:
-        return _committing(self.database)
+        return _alone(self.database, lambda: _committing(self.database))
 
 
 class _Django(_DbApi):
@@ -159,8 +174,23 @@ class _SqlAlchemy(_DbApi):
         return result.rowcount, [list(it) for it in result] if result.returns_rows else []
 
     def transaction(self) -> Any:
+        database = self.database
+        if hasattr(database, "get_bind"):  # threads can share a `scoped_session`, but not its connection
+            return _alone(database.connection(), lambda: _committing(database))
         # A `Connection` of version 1.4 has no `commit`.
-        return super().transaction() if hasattr(self.database, "commit") else self.database.begin()
+        return super().transaction() if hasattr(database, "commit") else _alone(database, database.begin)
+
+
+@contextmanager
+def _alone(connection: object, transaction: Callable[[], Any]) -> Iterator[None]:
+    """The end of a second block would also end the transaction of the first one, and with it the protection."""
+    if _transactions.setdefault(id(connection), transaction) is not transaction:
+        raise UsageError("this connection is in a fenced transaction already; use one connection for each")
+    try:
+        with transaction():
+            yield
+    finally:
+        del _transactions[id(connection)]
 
 
 @contextmanager

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * runs {@code UPDATE ticket_reservations SET user_id = ?, status = 'SOLD', last_fencing_token = ? WHERE (ticket_id = ?)
- * AND (last_fencing_token IS NULL OR last_fencing_token <= ?)}.
+ * AND (last_fencing_token IS NULL OR last_fencing_token + 0 <= ?)}.
  *
  * <p>Table, column and conditions go into the statement as they are: they are code, never input.
  */
@@ -188,7 +188,8 @@ public final class FencedUpdate {
 
     /** The statement, for logs and reviews. */
     String sql() {
-        String comparison = writes == WritesPerGrant.ONE ? " < ?" : " <= ?";
+        // Without the sum, SQLite compares the tokens of a text column as text, and takes 9 for newer than 10.
+        String comparison = writes == WritesPerGrant.ONE ? " + 0 < ?" : " + 0 <= ?";
         return "UPDATE " + table + " SET " + assignments + (assignments.isEmpty() ? "" : ", ") + column + " = ? WHERE ("
                 + condition + ") AND (" + column + " IS NULL OR " + column + comparison + ")";
     }

@@ -83,6 +83,18 @@ class FencedUpdateIT {
     }
 
     @ParameterizedTest
+    @EnumSource(names = {"H2", "SQLITE"})
+    void tokens_in_a_text_column_are_compared_as_numbers(Database database) throws SQLException {
+        FencedUpdate update = RESERVE.tokenIn("text_token");
+        try (Connection connection = filled(database)) {
+            run(connection, "ALTER TABLE ticket_reservations ADD COLUMN text_token varchar(20)");
+            assertThat(update.execute(connection, 10_000_000_000L, "ann", 7).isAccepted())
+                    .isTrue();
+            assertThat(update.execute(connection, 9_999_999_999L, "bob", 7)).isInstanceOf(WriteResult.Stale.class);
+        }
+    }
+
+    @ParameterizedTest
     @EnumSource
     void a_token_writes_many_times_unless_the_policy_says_once(Database database) throws SQLException {
         FencedUpdate once = RESERVE.allowing(WritesPerGrant.ONE);

@@ -357,6 +357,7 @@ class ClientScenariosIT {
     void all_clients_leave_the_queue_when_cancelled_and_keep_the_lock_of_running_work_when_closed() {
         List<Driver> all = allClients(settings());
         all(all, "begin working*", "ok");
+        all(all, "lock without-block* ttl=600", TOKEN);
         all(all, "queue working-NODE ttl=600", "ok");
         await(() -> waiters("working-NODE") == all.size());
         all(all, "cancel working-NODE", "ok");
@@ -367,6 +368,8 @@ class ClientScenariosIT {
         all(all, "held working*", "false");
         all.forEach(it -> assertThat(wire.look(it.own("working"))).isPresent());
         all(all, "await-loss working*", "ok");
+        all(all, "held without-block*", "false");
+        all.forEach(it -> assertThat(wire.look(it.own("without-block"))).isPresent());
         // The Java client has no connection left, so its lease expires.
         List<Driver> releasing = all.subList(1, all.size());
         all(releasing, "end working*", "LockLost false: .*closed");
