@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * runs {@code UPDATE ticket_reservations SET user_id = ?, status = 'SOLD', last_fencing_token = ? WHERE (ticket_id = ?)
- * AND (last_fencing_token IS NULL OR last_fencing_token + 0 <= ?)}.
+ * AND (last_fencing_token IS NULL OR CAST(last_fencing_token AS DECIMAL(19)) <= ?)}.
  *
  * <p>Table, column and conditions go into the statement as they are: they are code, never input.
  */
@@ -188,10 +188,11 @@ public final class FencedUpdate {
 
     /** The statement, for logs and reviews. */
     String sql() {
-        // Without the sum, SQLite compares the tokens of a text column as text, and takes 9 for newer than 10.
-        String comparison = writes == WritesPerGrant.ONE ? " + 0 < ?" : " + 0 <= ?";
+        // Without the cast, SQLite compares the tokens of a text column as text, and takes 9 for newer than 10.
+        String comparison = writes == WritesPerGrant.ONE ? " < ?" : " <= ?";
+        String isNewest = "CAST(" + column + " AS DECIMAL(19))" + comparison;
         return "UPDATE " + table + " SET " + assignments + (assignments.isEmpty() ? "" : ", ") + column + " = ? WHERE ("
-                + condition + ") AND (" + column + " IS NULL OR " + column + comparison + ")";
+                + condition + ") AND (" + column + " IS NULL OR " + isNewest + ")";
     }
 
     private void requireParameters(int given) {

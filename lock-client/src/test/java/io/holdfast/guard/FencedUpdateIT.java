@@ -83,14 +83,16 @@ class FencedUpdateIT {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"H2", "SQLITE"})
+    @EnumSource
     void tokens_in_a_text_column_are_compared_as_numbers(Database database) throws SQLException {
         FencedUpdate update = RESERVE.tokenIn("text_token");
         try (Connection connection = filled(database)) {
             run(connection, "ALTER TABLE ticket_reservations ADD COLUMN text_token varchar(20)");
-            assertThat(update.execute(connection, 10_000_000_000L, "ann", 7).isAccepted())
+            assertThat(update.execute(connection, 1_000_000_000_000_000_000L, "ann", 7)
+                            .isAccepted())
                     .isTrue();
-            assertThat(update.execute(connection, 9_999_999_999L, "bob", 7)).isInstanceOf(WriteResult.Stale.class);
+            assertThat(update.execute(connection, 999_999_999_999_999_999L, "bob", 7))
+                    .isInstanceOf(WriteResult.Stale.class);
         }
     }
 
