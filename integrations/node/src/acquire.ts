@@ -9,7 +9,7 @@ import { Request, abandon, newId } from "./request.js";
 export interface LockOptions {
   /** The time for which the lock outlives a holder that has died. The default is 10 s. */
   ttlMs?: number;
-  /** The time after which `NotAcquired` is thrown. The default is no limit, and 0 for `tryLock`. */
+  /** The time after which `NotAcquired` is thrown. The default is no limit, and 0 for `tryWithLock`. */
   waitMs?: number;
   /** Cancels the wait. It has no effect once the lock is held. */
   signal?: AbortSignal;

@@ -28,6 +28,8 @@ export interface LockInfo {
 type Names = string | readonly string[];
 type Work<T> = (held: Held) => T | Promise<T>;
 
+let hasWarnedOfTryLock = false;
+
 /**
  * Creates a client for the HTTP ports of all nodes. It contacts none yet. Use one client for the whole program.
  *
@@ -68,8 +70,13 @@ export class Client implements AsyncDisposable {
    * Use `tryWithLock`, or `lock` with `waitMs: 0`, which throws `NotAcquired`.
    */
   async tryLock(name: string, options: LockOptions = {}): Promise<Held | null> {
-    const lease = await orNull(this.#hold([name], withoutWait(options)));
-    return lease && new Held(lease, true);
+    // `await using` calls nothing for null, so the client cannot tell the unsafe form from the safe one.
+    if (!hasWarnedOfTryLock) {
+      hasWarnedOfTryLock = true;
+      const problem = "tryLock is deprecated, because work runs without the lock unless you await and test its result";
+      process.emitWarning(`${problem}; write \`locks.tryWithLock(name, work)\``, "DeprecationWarning");
+    }
+    return orNull(this.lock(name, withoutWait(options)));
   }
 
   /** Takes all of several locks or none, with one token. Such calls cannot deadlock each other. */

@@ -73,8 +73,8 @@ export async function fencedUpdate(
     ...Object.entries({ ...set, [column]: token }).map(([name, it]) => `${quote(name)} = ${write.bind(it)}`),
     ...Object.entries(add).map(([name, it]) => `${quote(name)} = ${quote(name)} + ${write.bind(it)}`),
   ];
-  // With `+ 0`, PostgreSQL refuses a text column, in which it would take 9 for newer than 10.
-  const isNewest = `${fence} IS NULL OR ${fence} + 0 ${once ? "<" : "<="} ${write.bind(token)}`;
+  // Without the cast, 9 would be newer than 10 in a text column.
+  const isNewest = `${fence} IS NULL OR CAST(${fence} AS DECIMAL(19)) ${once ? "<" : "<="} ${write.bind(token)}`;
   const matches = write.condition(where);
   const isOnly = `(SELECT count(*) FROM ${target} WHERE ${matches}) = 1`;
   const writeSql = `UPDATE ${target} SET ${changes.join(", ")} WHERE ${matches} AND (${isNewest}) AND ${isOnly}`;

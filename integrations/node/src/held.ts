@@ -1,9 +1,6 @@
 // What a program sees of its locks.
 import type { LockLost } from "./errors.js";
 import type { Lease, Notice } from "./leases.js";
-import { warn } from "./request.js";
-
-let hasWarnedOfNull = false;
 
 /** One grant of a lock, which is renewed until it is released or lost. One block can use it. */
 export class Held implements AsyncDisposable {
@@ -13,15 +10,13 @@ export class Held implements AsyncDisposable {
   /** The fencing token. Pass it to everything that the lock protects. */
   readonly token: bigint;
   readonly #lease: Lease;
-  readonly #couldBeNull: boolean;
 
   /** @internal */
-  constructor(lease: Lease, couldBeNull = false) {
+  constructor(lease: Lease) {
     this.name = lease.request.names[0]!;
     this.names = [...lease.request.names];
     this.token = BigInt(lease.token);
     this.#lease = lease;
-    this.#couldBeNull = couldBeNull;
   }
 
   /** Whether the lease is certainly still running. Reads the clock, so it is right after a blocked event loop too. */
@@ -76,11 +71,6 @@ export class Held implements AsyncDisposable {
   get [Symbol.asyncDispose](): () => Promise<void> {
     if (!(#lease in this)) return Held.prototype.release; // a tool inspects the prototype
     this.#lease.enter();
-    // `await using` calls nothing for null, so only a grant can show the form.
-    if (this.#couldBeNull && !hasWarnedOfNull) {
-      hasWarnedOfNull = true;
-      warn("`await using` also runs its block if tryLock gives null; write `locks.tryWithLock(name, work)`");
-    }
     return () => this.release();
   }
 }

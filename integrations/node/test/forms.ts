@@ -51,10 +51,10 @@ test("tryWithLock runs its work only with the lock, and passes on the errors of 
   assert.equal(await other.get(name), null);
 });
 
-test("await using with the result of tryLock shows the right form", async () => {
-  const warnings: Error[] = [];
+test("tryLock shows the right form, also if it gives null", async () => {
+  const [name, warnings] = [randomUUID(), [] as Error[]];
   process.on("warning", (it) => warnings.push(it));
-  await block((await other.tryLock(randomUUID(), { ttlMs }))!);
+  assert.equal(await other.withLock(name, { ttlMs }, () => other.tryLock(name)), null);
   assert.match(String(warnings), /tryWithLock/);
 });
 
@@ -150,9 +150,10 @@ test("a fenced transaction commits unless its token is stale or its work fails",
   assert.deepEqual((await database.query("SELECT id FROM payments")).rows, [{ id: 1 }]);
 });
 
-test("a fenced update refuses a text column for the token", async () => {
+test("tokens in a text column are compared as numbers", async () => {
   await database.query("CREATE TABLE texts (id int, last_fencing_token text); INSERT INTO texts VALUES (1, '10')");
-  await assert.rejects(fencedUpdate(database, 9n, "texts", { where: { id: 1 } }), /text/);
+  await assert.rejects(fencedUpdate(database, 9n, "texts", { where: { id: 1 } }), { name: "StaleToken" });
+  await fencedUpdate(database, 100n, "texts", { where: { id: 1 } });
 });
 
 test("a connection has one fenced transaction at a time", async () => {

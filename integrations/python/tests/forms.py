@@ -251,6 +251,30 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
         if held:
             self.fail("the work runs")
 
+    async def test_a_block_of_try_lock_can_end_in_the_branch_for_either_case(self):
+        async def returns_after_the_work():
+            async with self.locks.try_lock(self.name) as held:
+                if isinstance(held, holdfast.aio.Held):
+                    return "worked"
+                return "skipped"
+
+        async def is_one_expression():
+            async with self.locks.try_lock(self.name) as held:
+                return "worked" if held else "skipped"
+
+        async def exits():
+            with contextlib.suppress(SystemExit):
+                async with self.locks.try_lock(self.name) as held:
+                    if not held:
+                        sys.exit(0)
+                    return "worked"
+            return "skipped"
+
+        for form in (returns_after_the_work, is_one_expression, exits):
+            self.assertEqual(await form(), "worked")
+            with self.other.lock(self.name, ttl=TTL):
+                self.assertEqual(await form(), "skipped")
+
     async def test_a_generator_releases_its_own_grant_in_any_task(self):
         lock = self.locks.mutex(self.name, ttl=TTL, capacity=2)
 

@@ -64,6 +64,11 @@ class Updates:
         self.commit()
         self.assertEqual(self.row(), (None, 5, None))
 
+    def test_tokens_in_a_text_column_are_compared_as_numbers(self):
+        self.update(10, column=COLUMN)
+        self.assertRaises(StaleToken, self.update, 9, column=COLUMN)
+        self.update(100, column=COLUMN)
+
     def test_only_the_guard_sets_the_token(self):
         self.assertRaises(InvalidArgument, self.update, TOKEN, add={"LAST_FENCING_TOKEN": 0})
 
@@ -91,11 +96,6 @@ class Sqlite(Updates, unittest.TestCase):
 
     def admin(self, sql):
         return self.database.execute(sql).fetchall()
-
-    def test_tokens_in_a_text_column_are_compared_as_numbers(self):
-        self.update(10, column=COLUMN)
-        self.assertRaises(StaleToken, self.update, 9, column=COLUMN)
-        self.update(100, column=COLUMN)
 
     def test_an_unknown_column_is_not_a_string(self):
         self.assertRaises(sqlite3.OperationalError, self.update, TOKEN, where={"id": 1, "typo": "typo"})

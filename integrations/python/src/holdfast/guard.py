@@ -50,10 +50,10 @@ def fenced_update(
         sql = _Statement(driver)
         changes = [f"{driver.quote(name)} = {sql.bind(it)}" for name, it in assignments.items()]
         changes += [f"{driver.quote(name)} = {driver.quote(name)} + {sql.bind(it)}" for name, it in (add or {}).items()]
-        # `+ 0` prevents that tokens are compared as text. MySQL can read the target only in a derived table.
+        # The cast prevents that tokens are compared as text. MySQL can read the target only in a derived table.
         count, _rows = sql.run(
             f"UPDATE {target} SET {', '.join(changes)} WHERE {sql.condition(where)}"
-            f" AND ({fence} IS NULL OR {fence} + 0 {'<' if once else '<='} {sql.bind(token)})"
+            f" AND ({fence} IS NULL OR CAST({fence} AS DECIMAL(19)) {'<' if once else '<='} {sql.bind(token)})"
             f" AND 1 = (SELECT n FROM (SELECT COUNT(*) AS n FROM {target} WHERE {sql.condition(where)}) matching)"
         )
         if count == 1:
