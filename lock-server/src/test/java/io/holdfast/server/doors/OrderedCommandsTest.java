@@ -308,7 +308,7 @@ class OrderedCommandsTest {
         Call(FakePath path, List<Command.OnKeyspace> commands) {
             this.path = path;
             this.commands = commands.stream()
-                    .map(it -> ForwardedCommands.decodeCommand("redis", ForwardedCommands.encode(it)))
+                    .map(it -> ValueCommands.decodeCommand("redis", ValueCommands.encode(it)))
                     .toList();
             path.calls.add(this);
         }
@@ -316,8 +316,8 @@ class OrderedCommandsTest {
         Call apply() {
             List<Outcome> applied = path.apply(List.copyOf(commands));
             outcomes = IntStream.range(0, applied.size())
-                    .mapToObj(i -> ForwardedCommands.decodeOutcome(
-                            ForwardedCommands.encode(path.door(), commands.get(i), applied.get(i))))
+                    .mapToObj(i -> ValueCommands.decodeOutcome(
+                            ValueCommands.encode(path.door(), commands.get(i), applied.get(i))))
                     .toList();
             for (int i = 0; i < applied.size(); i++) {
                 Command.OnKeyspace command = commands.get(i);
