@@ -150,17 +150,13 @@ final class CommonRecords {
     }
 
     static HoldMode mode(TermsRecord terms) {
-        return mode(terms.getMode(), terms.getPermits(), terms.getCapacity());
-    }
-
-    static HoldMode mode(ModeKind kind, int permits, int capacity) {
-        if (kind == ModeKind.MODE_KIND_PERMITS) {
-            return new HoldMode.Permits(permits, capacity);
+        if (terms.getMode() == ModeKind.MODE_KIND_PERMITS) {
+            return new HoldMode.Permits(terms.getPermits(), terms.getCapacity());
         }
-        if (permits != 0 || capacity != 0) {
+        if (terms.getPermits() != 0 || terms.getCapacity() != 0) {
             throw new IllegalArgumentException("a lock that is not a semaphore has permits");
         }
-        return mode(kind);
+        return mode(terms.getMode());
     }
 
     static ModeKind mode(HoldMode mode) {

@@ -1,15 +1,24 @@
 package io.holdfast.statemachine.codec;
 
+import static io.holdfast.statemachine.codec.CommonRecords.known;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.log.v1.BodyRecord;
+import io.holdfast.log.v1.CommandRecord;
+import io.holdfast.log.v1.EntryRecord;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Converts log entries to bytes and back. {@code holdfast/log/v1/log.proto} describes the format. It writes and reads
- * the bytes directly, because the generated classes would copy each command several times.
+ * Converts log entries to bytes and back. {@code holdfast/log/v1/log.proto} describes the format.
  *
  * <p>Decoding is strict: an entry is read completely or rejected. A value that the lock table's types reject counts as
  * damage. Their limits may therefore be raised later, but never lowered.
@@ -35,34 +44,30 @@ public final class EntryCodec {
      */
     public static byte[] encode(Entry entry) {
         int format = entry.wallTimeMillis() == 0 ? FIRST_FORMAT : FeatureLevel.WALL_TIMES;
+        BodyRecord.Builder body = BodyRecord.newBuilder()
+                .setProposalId(entry.proposalId())
+                .setLeaseTimeNanos(entry.leaseTimeNanos())
+                .setWallTimeMillis(entry.wallTimeMillis());
         for (Command command : entry.commands()) {
-            format = Math.max(format, CommandReader.lowestFormat(command));
+            format = Math.max(format, CommandCodec.lowestFormat(command));
+            body.addCommands(CommandCodec.write(command));
         }
         if (format > NEWEST_FORMAT) {
             // Such an entry would stop every node of this version.
             throw new IllegalArgumentException("the cluster cannot use feature level " + format
                     + ": this version knows levels up to " + FeatureLevel.NEWEST);
         }
-        int bodySize = writeBody(entry, FieldWriter.counting()).size();
-        int headerSize =
-                writeHeader(format, 0, bodySize, FieldWriter.counting()).size();
-        byte[] bytes = new byte[headerSize + bodySize];
-        writeBody(entry, writeHeader(format, 0, bodySize, FieldWriter.into(bytes)));
-        int checksum = crc32c(format, ByteBuffer.wrap(bytes, headerSize, bodySize));
-        writeHeader(format, checksum, bodySize, FieldWriter.into(bytes));
-        return bytes;
+        return envelope(format, body.build().toByteString());
     }
 
-    /** Writes an {@code EntryRecord} up to the content of its body. */
-    private static FieldWriter writeHeader(int format, int checksum, int bodySize, FieldWriter out) {
-        return out.number(1, format).fixed32(2, checksum).header(3, bodySize);
-    }
-
-    /** Writes a {@code BodyRecord}. */
-    private static FieldWriter writeBody(Entry entry, FieldWriter out) {
-        out.fixed64(1, entry.proposalId()).number(2, entry.leaseTimeNanos());
-        entry.commands().forEach(new CommandWriter(out)::write);
-        return out.number(4, entry.wallTimeMillis());
+    /** Adds format and checksum to an encoded body. */
+    static byte[] envelope(int format, ByteString body) {
+        return EntryRecord.newBuilder()
+                .setFormat(format)
+                .setCrc32C(crc32c(format, body))
+                .setBody(body)
+                .build()
+                .toByteArray();
     }
 
     /**
@@ -74,9 +79,24 @@ public final class EntryCodec {
      * @throws UnreadableRecordException if the bytes are damaged
      */
     public static Entry decode(ByteBuffer bytes) {
-        byte[] copy = new byte[bytes.remaining()];
-        bytes.get(bytes.position(), copy);
-        return decode(copy);
+        try {
+            EntryRecord envelope = parseEnvelope(bytes.slice());
+            int format = envelope.getFormat();
+            int checksum = crc32c(format, envelope.getBody());
+            if (checksum != envelope.getCrc32C()) {
+                throw new IllegalArgumentException("its checksum is " + Integer.toHexString(checksum) + " instead of "
+                        + Integer.toHexString(envelope.getCrc32C()));
+            }
+            if (Integer.compareUnsigned(format, NEWEST_FORMAT) > 0) {
+                throw UnsupportedFormatException.ofLogFormat(format);
+            }
+            if (format < FIRST_FORMAT) {
+                throw new IllegalArgumentException("log format " + format + " does not exist");
+            }
+            return read(known(envelope).getFormat(), known(BodyRecord.parseFrom(envelope.getBody())));
+        } catch (IOException | IllegalArgumentException e) {
+            throw new UnreadableRecordException("the log entry is damaged: " + e.getMessage(), e);
+        }
     }
 
     /**
@@ -87,47 +107,31 @@ public final class EntryCodec {
      * @throws UnreadableRecordException as the other method does
      */
     public static Entry decode(byte[] bytes) {
-        try {
-            FieldReader envelope = new FieldReader(bytes, 0, bytes.length);
-            int format = envelope.smallNumber(1);
-            int written = envelope.fixed32(2);
-            ByteBuffer body = envelope.buffer(3);
-            int checksum = crc32c(format, body.duplicate());
-            if (checksum != written) {
-                throw new IllegalArgumentException("its checksum is " + Integer.toHexString(checksum) + " instead of "
-                        + Integer.toHexString(written));
-            }
-            if (Integer.compareUnsigned(format, NEWEST_FORMAT) > 0) {
-                throw UnsupportedFormatException.ofLogFormat(format);
-            }
-            if (format < FIRST_FORMAT) {
-                throw new IllegalArgumentException("log format " + format + " does not exist");
-            }
-            envelope.requireEnd("EntryRecord");
-            return readBody(format, new FieldReader(bytes, body.position(), body.limit()));
-        } catch (IllegalArgumentException e) {
-            throw new UnreadableRecordException("the log entry is damaged: " + e.getMessage(), e);
-        }
+        return decode(ByteBuffer.wrap(bytes));
     }
 
-    private static Entry readBody(int format, FieldReader body) {
-        long proposalId = body.fixed64(1);
-        long leaseTimeNanos = body.number(2);
-        List<Command> commands = new ArrayList<>();
-        CommandReader reader = new CommandReader(body, format);
-        while (reader.hasNext()) {
+    private static EntryRecord parseEnvelope(ByteBuffer bytes) throws IOException {
+        // With aliasing the body is a view of the bytes instead of a copy. Nothing uses this view after decode().
+        CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+        in.enableAliasing(true);
+        EntryRecord envelope = EntryRecord.parseFrom(in);
+        in.checkLastTagWas(0);
+        return envelope;
+    }
+
+    private static Entry read(int format, BodyRecord body) {
+        if (body.getWallTimeMillis() > 0 && format < FeatureLevel.WALL_TIMES) {
+            throw new IllegalArgumentException("log format " + format + " does not support a wall time");
+        }
+        List<Command> commands = new ArrayList<>(body.getCommandsCount());
+        for (CommandRecord command : body.getCommandsList()) {
             try {
-                commands.add(reader.next());
+                commands.add(CommandCodec.read(format, command));
             } catch (IllegalArgumentException e) {
                 throw new IllegalArgumentException("command " + commands.size() + ": " + e.getMessage(), e);
             }
         }
-        long wallTimeMillis = body.number(4);
-        body.requireEnd("BodyRecord");
-        if (wallTimeMillis > 0 && format < FeatureLevel.WALL_TIMES) {
-            throw new IllegalArgumentException("log format " + format + " does not support a wall time");
-        }
-        return new Entry(proposalId, leaseTimeNanos, wallTimeMillis, commands);
+        return new Entry(body.getProposalId(), body.getLeaseTimeNanos(), body.getWallTimeMillis(), commands);
     }
 
     /**
@@ -137,17 +141,17 @@ public final class EntryCodec {
      * @return the number of bytes
      */
     public static int sizeOf(Command command) {
-        FieldWriter counter = FieldWriter.counting();
-        new CommandWriter(counter).write(command);
-        return counter.size();
+        return CodedOutputStream.computeMessageSize(BodyRecord.COMMANDS_FIELD_NUMBER, CommandCodec.write(command));
     }
 
-    private static int crc32c(int format, ByteBuffer body) {
+    private static int crc32c(int format, ByteString body) {
         CRC32C crc = new CRC32C();
         for (int shift = 0; shift < Integer.SIZE; shift += Byte.SIZE) {
             crc.update(format >>> shift);
         }
-        crc.update(body);
+        for (ByteBuffer part : body.asReadOnlyByteBufferList()) {
+            crc.update(part);
+        }
         return (int) crc.getValue();
     }
 }

@@ -37,11 +37,6 @@ class EntryCodecProperties {
         assertThat(EntryCodec.decode(EntryCodec.encode(entry))).isEqualTo(entry);
     }
 
-    @Property(tries = 500)
-    void the_bytes_are_those_of_protobuf(@ForAll("entries") Entry entry) {
-        assertThat(EntryCodec.encode(entry)).isEqualTo(ProtobufEntries.encode(entry));
-    }
-
     @Property(tries = 200)
     void the_size_of_a_command_is_what_it_adds_to_an_entry(@ForAll("entries") Entry entry)
             throws InvalidProtocolBufferException {
@@ -66,14 +61,12 @@ class EntryCodecProperties {
         if (body.length > 0) {
             body[at % body.length] = with;
         }
-        byte[] bytes = ProtobufEntries.envelope(written.getFormat(), ByteString.copyFrom(body));
+        byte[] bytes = EntryCodec.envelope(written.getFormat(), ByteString.copyFrom(body));
 
         Optional<Entry> read = tryToDecode(bytes);
 
-        read.ifPresent(it -> {
-            assertThat(ProtobufEntries.decode(bytes)).isEqualTo(it);
-            assertThat(EntryCodec.decode(EntryCodec.encode(it))).isEqualTo(it);
-        });
+        read.ifPresent(
+                it -> assertThat(EntryCodec.decode(EntryCodec.encode(it))).isEqualTo(it));
     }
 
     private static Optional<Entry> tryToDecode(byte[] bytes) {

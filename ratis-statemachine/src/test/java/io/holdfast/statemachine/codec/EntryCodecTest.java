@@ -69,7 +69,7 @@ class EntryCodecTest {
 
     @Test
     void a_newer_log_format_is_rejected_with_both_versions_in_the_message() {
-        byte[] newer = ProtobufEntries.envelope(99, ByteString.copyFromUtf8("whatever that may be"));
+        byte[] newer = EntryCodec.envelope(99, ByteString.copyFromUtf8("whatever that may be"));
 
         assertThatThrownBy(() -> EntryCodec.decode(newer))
                 .isInstanceOf(UnsupportedFormatException.class)
@@ -109,9 +109,8 @@ class EntryCodecTest {
                 .build();
         assertCorrupt(body(3, onKeyspace), "log format 3 does not support this ON_KEYSPACE");
         assertCorrupt(body(2, raise(3)), "log format 2 does not support this RAISE_FEATURE_LEVEL");
-        assertCorrupt(ProtobufEntries.envelope(2, wallTime(1)), "log format 2 does not support a wall time");
-        assertThat(EntryCodec.decode(ProtobufEntries.envelope(3, wallTime(1))))
-                .isEqualTo(new Entry(0, 0, 1, List.of()));
+        assertCorrupt(EntryCodec.envelope(2, wallTime(1)), "log format 2 does not support a wall time");
+        assertThat(EntryCodec.decode(EntryCodec.envelope(3, wallTime(1)))).isEqualTo(new Entry(0, 0, 1, List.of()));
     }
 
     private static ByteString wallTime(long millis) {
@@ -128,7 +127,7 @@ class EntryCodecTest {
     void bytes_that_are_not_an_entry_are_rejected() {
         assertCorrupt(new byte[0], "checksum");
         assertCorrupt("GET / HTTP/1.1".getBytes(StandardCharsets.US_ASCII), "damaged");
-        assertCorrupt(ProtobufEntries.envelope(0, ByteString.EMPTY), "log format 0 does not exist");
+        assertCorrupt(EntryCodec.envelope(0, ByteString.EMPTY), "log format 0 does not exist");
     }
 
     @ParameterizedTest
@@ -194,10 +193,10 @@ class EntryCodecTest {
                         .build()),
                 "the session ids have 17 bytes");
         assertCorrupt(
-                ProtobufEntries.envelope(
+                EntryCodec.envelope(
                         1, BodyRecord.newBuilder().setLeaseTimeNanos(-1).build().toByteString()),
                 "lease time -1");
-        assertCorrupt(ProtobufEntries.envelope(3, wallTime(-1)), "wall time -1");
+        assertCorrupt(EntryCodec.envelope(3, wallTime(-1)), "wall time -1");
     }
 
     /** The leader applies the command itself and not its bytes, so both must mean the same. */
@@ -218,7 +217,7 @@ class EntryCodecTest {
         body[body.length - 1] = 'x';
 
         assertThat(EntryCodec.decode(bytes).commands()).containsExactly(open);
-        assertCorrupt(ProtobufEntries.envelope(1, ByteString.copyFrom(body)), "not UTF-8");
+        assertCorrupt(EntryCodec.envelope(1, ByteString.copyFrom(body)), "invalid UTF-8");
     }
 
     @Test
@@ -250,7 +249,7 @@ class EntryCodecTest {
     }
 
     private static byte[] body(int format, CommandRecord command) {
-        return ProtobufEntries.envelope(
+        return EntryCodec.envelope(
                 format, BodyRecord.newBuilder().addCommands(command).build().toByteString());
     }
 

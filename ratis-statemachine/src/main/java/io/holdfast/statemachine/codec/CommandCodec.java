@@ -13,6 +13,7 @@ import static io.holdfast.statemachine.codec.CommonRecords.terms;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.holdfast.core.command.Command;
+import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
@@ -45,12 +46,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The commands of {@link ProtobufEntries}. */
-final class ProtobufCommands {
+/** Converts the commands of log entries to records and back. */
+final class CommandCodec {
     /** The size of one id in the packed list of a {@link Command.RenewSessions}. */
     private static final int SESSION_ID_BYTES = 2 * Long.BYTES;
 
-    private ProtobufCommands() {}
+    private CommandCodec() {}
 
     /** {@return the lowest log format that supports the command} */
     static int lowestFormat(Command command) {
@@ -83,7 +84,7 @@ final class ProtobufCommands {
             case Command.Revoke it -> out.setRevoke(revoke(it));
             case Command.FromPrincipal it ->
                 out.setFromPrincipal(FromPrincipalRecord.newBuilder()
-                        .setPrincipal(it.principal())
+                        .setPrincipal(text(it.principal()))
                         .setCommand(write(it.command())));
             case Command.SetLimit it -> out.setSetLimit(setLimit(it));
             case Command.OnKeyspace it -> out.setOnKeyspace(onKeyspace(it));
@@ -136,10 +137,10 @@ final class ProtobufCommands {
                 .setSession(id(open.session()))
                 .setIssuedAtNanos(open.issuedAtNanos())
                 .setTtlNanos(open.ttlNanos())
-                .setLabel(open.label())
-                .setMetadata(open.metadata())
-                .setNamespace(open.namespace())
-                .setPrincipal(open.principal());
+                .setLabel(text(open.label()))
+                .setMetadata(text(open.metadata()))
+                .setNamespace(text(open.namespace()))
+                .setPrincipal(text(open.principal()));
     }
 
     private static Command openSession(OpenSessionRecord open) {
@@ -181,9 +182,9 @@ final class ProtobufCommands {
                 .setRequest(request(acquire.request()))
                 .setTtlNanos(acquire.ttlNanos())
                 .setWaitNanos(acquire.waitNanos())
-                .setLabel(acquire.label())
+                .setLabel(text(acquire.label()))
                 .setAllowDeadlock(acquire.allowDeadlock())
-                .setPrincipal(acquire.principal());
+                .setPrincipal(text(acquire.principal()));
         // The first version wrote no terms. Plain terms are therefore left out.
         return acquire.terms().equals(HoldTerms.PLAIN) ? out : out.setTerms(terms(acquire.terms()));
     }
@@ -280,9 +281,9 @@ final class ProtobufCommands {
                 .setRequest(request(all.request()))
                 .setTtlNanos(all.ttlNanos())
                 .setWaitNanos(all.waitNanos())
-                .setLabel(all.label())
+                .setLabel(text(all.label()))
                 .setAllowDeadlock(all.allowDeadlock())
-                .setPrincipal(all.principal());
+                .setPrincipal(text(all.principal()));
     }
 
     private static Command acquireAll(AcquireAllRecord all) {
@@ -327,7 +328,7 @@ final class ProtobufCommands {
                 .setName(proclaim.name().value())
                 .setRequest(request(proclaim.request()))
                 .setToken(token(proclaim.token()))
-                .setValue(proclaim.value());
+                .setValue(text(proclaim.value()));
     }
 
     private static Command proclaim(ProclaimRecord proclaim) {
@@ -347,7 +348,7 @@ final class ProtobufCommands {
                 .setToken(token(handOff.token()))
                 .setTo(owner(handOff.to()))
                 .setTtlNanos(handOff.ttlNanos())
-                .setLabel(handOff.label());
+                .setLabel(text(handOff.label()));
     }
 
     private static Command handOff(HandOffRecord handOff) {
@@ -367,8 +368,8 @@ final class ProtobufCommands {
                 .setToken(revoke.token().value())
                 .setRequest(identified(revoke.request()))
                 .setGraceNanos(revoke.graceNanos())
-                .setReason(revoke.reason())
-                .setBy(revoke.by());
+                .setReason(text(revoke.reason()))
+                .setBy(text(revoke.by()));
     }
 
     private static Command revoke(RevokeRecord revoke) {
@@ -394,7 +395,7 @@ final class ProtobufCommands {
 
     private static OnKeyspaceRecord.Builder onKeyspace(Command.OnKeyspace on) {
         OnKeyspaceRecord.Builder out = OnKeyspaceRecord.newBuilder()
-                .setKeyspace(on.keyspace())
+                .setKeyspace(text(on.keyspace()))
                 .setCommand(bytes(on.command().latin1()))
                 .setFollowsPrevious(on.followsPrevious());
         on.request().ifPresent(request -> out.setRequest(identified(request)));
@@ -423,6 +424,14 @@ final class ProtobufCommands {
             case SESSION -> new LeaseOwner.OfSession(sessionId(owner.getSession()));
             case OWNER_NOT_SET -> throw new IllegalArgumentException("it has no owner");
         };
+    }
+
+    /** The leader applies the command itself and not its bytes, so a reader must get the same text. */
+    private static String text(String value) {
+        if (Bounds.utf8Length(value) < 0) {
+            throw new IllegalArgumentException("a text of the command has an unpaired surrogate");
+        }
+        return value;
     }
 
     private static List<LockName> names(List<String> names) {
