@@ -54,6 +54,10 @@ resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
 
+# Whether a pod creates the AOT cache, which makes a node faster after each start. This delays the first start of each
+# version by about a minute.
+aotCache: true
+
 storage:
   size: 4Gi
   # Use local SSDs, because each commit waits for a disk sync. Empty: the default class.

@@ -42,6 +42,10 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
             - { name: HOLDFAST_SERVER_OPTS, value: -Xmx{{ .Values.heap }} }
+            {{- if .Values.aotCache }}
+            # The first start of each version creates the AOT cache on the volume, before the node starts.
+            - { name: HOLDFAST_WAIT_FOR_ARCHIVES, value: "true" }
+            {{- end }}
             # For "kubectl exec".
             {{- include "holdfast.connection" . | nindent 12 }}
           ports:

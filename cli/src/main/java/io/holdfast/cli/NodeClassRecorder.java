@@ -2,6 +2,7 @@ package io.holdfast.cli;
 
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.TemporaryFolder;
+import io.holdfast.cli.training.TrainingClient;
 import io.holdfast.client.Acquisition;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
@@ -12,6 +13,7 @@ import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.node.ForegroundNode;
 import io.holdfast.statemachine.port.Ports;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +21,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -42,6 +46,18 @@ final class NodeClassRecorder {
 
     private static final int NAMES = 2_000;
 
+    /** The other ports of a node, by their names under {@code bind}. */
+    private static final List<String> PROTOCOLS = Stream.concat(
+                    Stream.of("http"), Doors.ALL.stream().map(FrontDoor::name))
+            .toList();
+
+    /** The callers at each of these ports on each node, and the names that the callers of a protocol share. */
+    private static final int CALLERS_PER_PORT = 2;
+
+    private static final int NAMES_PER_PROTOCOL = 8;
+
+    private record OtherPort(String node, String protocol, HostPort address) {}
+
     private NodeClassRecorder() {}
 
     /**
@@ -57,19 +73,22 @@ final class NodeClassRecorder {
         System.exit(code);
     }
 
-    private static int runCluster(Path folder, Duration phase) throws Exception {
+    static int runCluster(Path folder, Duration phase) throws Exception {
         List<MemberConfig> members = NODES.stream()
                 .map(id -> new MemberConfig(id, freeAddress(), freeAddress()))
+                .toList();
+        List<OtherPort> ports = NODES.stream()
+                .flatMap(id -> PROTOCOLS.stream().map(it -> new OtherPort(id, it, freeAddress())))
                 .toList();
         List<Consumer<String>> signalHandlers = new CopyOnWriteArrayList<>();
         List<Future<Integer>> codes = new ArrayList<>();
         try (ExecutorService nodes = Executors.newCachedThreadPool()) {
             for (String id : NODES) {
-                Path config = Files.writeString(folder.resolve(id + ".yaml"), configuration(id, members));
+                Path config = Files.writeString(folder.resolve(id + ".yaml"), configuration(id, members, ports));
                 codes.add(nodes.submit(() -> ForegroundNode.run(config, false, Printer.err(), signalHandlers::add)));
             }
             try {
-                use(members, phase);
+                use(members, ports, phase);
             } finally {
                 signalHandlers.forEach(handler -> handler.accept("TERM"));
             }
@@ -81,15 +100,16 @@ final class NodeClassRecorder {
         return new HostPort(HOST, Ports.free());
     }
 
-    private static String configuration(String id, List<MemberConfig> members) {
+    private static String configuration(String id, List<MemberConfig> members, List<OtherPort> ports) {
         return ConfigText.of("class-recorder", id, Path.of(id), members)
-                + Stream.concat(Stream.of("http"), Doors.ALL.stream().map(FrontDoor::name))
-                        .map(port -> "  " + port + ": '" + freeAddress() + "'\n")
+                + ports.stream()
+                        .filter(it -> it.node().equals(id))
+                        .map(it -> "  " + it.protocol() + ": '" + it.address() + "'\n")
                         .collect(Collectors.joining("", "bind:\n", ""));
     }
 
-    /** Acquires and releases locks, with another leader in each phase. */
-    private static void use(List<MemberConfig> members, Duration phase) throws Exception {
+    /** Acquires and releases locks at all ports, with another leader in each phase. */
+    private static void use(List<MemberConfig> members, List<OtherPort> ports, Duration phase) throws Exception {
         String[] endpoints = members.stream().map(it -> it.client().toString()).toArray(String[]::new);
         try (HoldfastClient client = HoldfastClient.connect(endpoints);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -100,9 +120,43 @@ final class NodeClassRecorder {
                 for (Future<Boolean> done : threads.invokeAll(Collections.nCopies(callers, caller))) {
                     var unused = done.get();
                 }
+                if (callers == 1) {
+                    useOtherPorts(ports, phase.multipliedBy(2), threads);
+                }
                 var unused = client.admin().transferLeadership(Optional.empty());
             }
         }
+    }
+
+    /** A caller ends at its first failure, which a busy machine can cause. One caller of each protocol must succeed. */
+    private static void useOtherPorts(List<OtherPort> ports, Duration time, ExecutorService threads)
+            throws InterruptedException {
+        long endNanos = System.nanoTime() + time.toNanos();
+        Set<String> missing = new ConcurrentSkipListSet<>(PROTOCOLS);
+        List<Callable<Boolean>> callers = new ArrayList<>();
+        for (OtherPort port : ports) {
+            callers.addAll(Collections.nCopies(CALLERS_PER_PORT, () -> lockUntil(port, endNanos, missing)));
+        }
+        List<Future<Boolean>> results = threads.invokeAll(callers);
+        if (!missing.isEmpty()) {
+            IllegalStateException failure = new IllegalStateException("no lock was acquired at the ports " + missing);
+            results.stream()
+                    .filter(it -> it.state() == Future.State.FAILED)
+                    .forEach(it -> failure.addSuppressed(it.exceptionNow()));
+            throw failure;
+        }
+    }
+
+    private static boolean lockUntil(OtherPort port, long endNanos, Set<String> missing) throws IOException {
+        try (TrainingClient client =
+                TrainingClient.connect(port.protocol(), port.address().port())) {
+            do {
+                client.lockAndUnlock(
+                        port.protocol() + "-" + ThreadLocalRandom.current().nextInt(NAMES_PER_PROTOCOL));
+                missing.remove(port.protocol());
+            } while (System.nanoTime() - endNanos < 0);
+        }
+        return true;
     }
 
     private static boolean lockUntil(HoldfastClient client, long endNanos) throws InterruptedException {

@@ -1,16 +1,19 @@
 package io.holdfast.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,7 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 class LauncherCacheIT {
     private static final String JAVA = """
             #!/bin/sh
-            case $1 in -XX:AOTCacheOutput=*) echo >"${1#*=}" ;; esac
+            case $1 in -XX:AOTMode=record) [ -z "$FAILS" ] || exit 1 ;; esac
+            case $1 in -XX:AOTMode=create) echo "$@ $JAVA_TOOL_OPTIONS" >"${2#*=}" ;; esac
             echo "$@"
             """;
     private static final String USES_CACHE = "-XX:AOTCache=";
@@ -33,7 +37,13 @@ class LauncherCacheIT {
         write("lib/app.jar", "");
         write("runtime/release", "JAVA_VERSION=\"25.0.3\"\n");
         assertThat(write("runtime/bin/java", JAVA).toFile().setExecutable(true)).isTrue();
-        Files.copy(Path.of("../holdfast"), folder.resolve("holdfast"), COPY_ATTRIBUTES);
+        // The limits of the machine that runs the test must not matter.
+        String launcher = Files.readString(Path.of("../holdfast"))
+                .replace("/sys/fs/cgroup", folder + "/cgroup")
+                .replace(
+                        "/proc/self/cgroup",
+                        write("own-cgroup", "0::/service\n").toString());
+        assertThat(write("holdfast", launcher).toFile().setExecutable(true)).isTrue();
         run("holdfast", "up", Map.of("HOLDFAST_WAIT_FOR_ARCHIVES", "true"));
         assertThat(run("holdfast", "server", Map.of())).contains(USES_CACHE);
     }
@@ -63,6 +73,76 @@ class LauncherCacheIT {
         Files.setLastModifiedTime(write("lib/app.jar", "other classes"), time);
 
         assertThat(run("holdfast", "server", Map.of())).doesNotContain(USES_CACHE);
+    }
+
+    @Test
+    void another_heap_or_property_gets_the_same_cache() throws Exception {
+        assertThat(run("holdfast", "server", Map.of("HOLDFAST_SERVER_OPTS", "-Xmx2g -Dsome=thing")))
+                .contains(USES_CACHE, "-Xmx2g -Dsome=thing");
+    }
+
+    @Test
+    void a_server_that_waits_starts_with_a_new_cache_whose_training_got_no_agent() throws Exception {
+        Map<String, String> variables =
+                waiting(Map.of("HOLDFAST_SERVER_OPTS", "-javaagent:a", "JAVA_TOOL_OPTIONS", "-javaagent:b"));
+
+        assertThat(run("holdfast", "server", variables)).contains("creating the AOT cache", USES_CACHE + cache());
+        assertThat(cachedFiles())
+                .singleElement()
+                .satisfies(it -> assertThat(it).content().doesNotContain("javaagent"));
+        assertThat(run("holdfast", "server", variables)).contains(USES_CACHE).doesNotContain("creating");
+    }
+
+    @Test
+    void a_server_starts_if_the_training_fails_or_was_killed() throws Exception {
+        assertThat(run("holdfast", "server", waiting(Map.of("FAILS", "true"))))
+                .contains("was not created", "Main server")
+                .doesNotContain(USES_CACHE);
+
+        write("cache/trying", "");
+        assertThat(run("holdfast", "server", waiting(Map.of())))
+                .contains("Main server")
+                .doesNotContain("creating");
+
+        // After the restart of a container, the number of the killed process belongs to another one.
+        if (Files.exists(Path.of("/proc/self/cmdline"))) {
+            write("cache/node-25.0.3.pid", Long.toString(ProcessHandle.current().pid()));
+        }
+        assertThat(run("holdfast", "server", waiting(Map.of()))).contains(USES_CACHE);
+    }
+
+    @Test
+    void a_server_creates_the_cache_in_the_background_unless_its_memory_is_limited() throws Exception {
+        Map<String, String> variables = Map.of("HOLDFAST_CACHE", cache().toString());
+        write("cgroup/service/memory.max", "1073741824\n");
+        assertThat(run("holdfast", "server", variables)).doesNotContain(USES_CACHE);
+        await().during(Duration.ofMillis(500))
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> cachedFiles().isEmpty());
+
+        write("cgroup/service/memory.max", "max\n");
+        assertThat(run("holdfast", "server", variables)).doesNotContain(USES_CACHE);
+
+        await().atMost(Duration.ofMinutes(1))
+                .until(() -> cachedFiles().size() == 1
+                        && cachedFiles().stream().allMatch(it -> it.toString().endsWith(".aot")));
+        assertThat(run("holdfast", "server", variables)).contains(USES_CACHE + cache());
+    }
+
+    private Path cache() {
+        return folder.resolve("cache");
+    }
+
+    private List<Path> cachedFiles() throws IOException {
+        try (Stream<Path> files = Files.list(cache())) {
+            return files.toList();
+        }
+    }
+
+    private Map<String, String> waiting(Map<String, String> more) {
+        Map<String, String> variables = new HashMap<>(more);
+        variables.putAll(Map.of("HOLDFAST_CACHE", cache().toString(), "HOLDFAST_WAIT_FOR_ARCHIVES", "true"));
+        return variables;
     }
 
     private Path write(String name, String content) throws IOException {

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
@@ -41,13 +42,18 @@ final class LinuxPackages {
             + "jdk.httpserver,jdk.management,jdk.net,jdk.unsupported,"
             + "jdk.jcmd,jdk.jfr,jdk.management.jfr";
 
-    private static final List<String> SYSTEM_PACKAGES = List.of("libc6", "libgcc-s1", "libstdc++6", "dash");
+    private static final List<String> SYSTEM_PACKAGES =
+            List.of("libc6", "libgcc-s1", "libstdc++6", "dash", "coreutils");
+
+    /** The programs of coreutils with which the launcher creates and finds the AOT cache. */
+    private static final List<String> TOOLS = List.of("cat", "cksum", "mkdir", "mv", "nice", "rm", "sync");
 
     /**
      * The files of these packages that the image needs. Newer versions of Debian have them in /usr, and a link to it.
      */
-    private static final Pattern SYSTEM_FILE = Pattern.compile(
-            "(?:/usr)?(/lib(?:64)?/(?:[^/]+-linux-gnu[^/]*/)?[^/]+\\.so[.0-9]*|/bin/dash)|(/usr/share/doc/[^/]+/copyright)");
+    private static final Pattern SYSTEM_FILE =
+            Pattern.compile("(?:/usr)?(/lib(?:64)?/(?:[^/]+-linux-gnu[^/]*/)?[^/]+\\.so[.0-9]*|/bin/(?:dash|"
+                    + String.join("|", TOOLS) + "))|(/usr/share/doc/[^/]+/copyright)");
 
     private static final String IMAGE_USER = "7401:7401";
     private static final String DATA = "/var/lib/holdfast";
@@ -169,7 +175,15 @@ final class LinuxPackages {
                 .addFileEntriesLayer(layer("command", root.resolve("usr/bin"), "/usr/bin"))
                 .addFileEntriesLayer(
                         layer("licenses", root.resolve("usr/share/doc/holdfast"), "/usr/share/doc/holdfast"))
-                .setEnvironment(Map.of("PATH", "/usr/bin:/bin", "LC_ALL", "C.UTF-8", "HOME", DATA))
+                .setEnvironment(Map.of(
+                        "PATH",
+                        "/usr/bin:/bin",
+                        "LC_ALL",
+                        "C.UTF-8",
+                        "HOME",
+                        DATA,
+                        "HOLDFAST_CACHE",
+                        DATA + "/aot-cache"))
                 .setUser(IMAGE_USER)
                 .setWorkingDirectory(AbsoluteUnixPath.get(DATA))
                 .setVolumes(AbsoluteUnixPath.get(DATA))
@@ -215,10 +229,10 @@ final class LinuxPackages {
                 .toList();
     }
 
-    /** Copies the C library and the shell, with the records from which scanners learn their versions. */
+    /** Copies the C library, the shell and its tools, with the records from which scanners learn their versions. */
     private void copySystemFiles(Path system) throws IOException, InterruptedException {
         Path records = Files.createDirectories(system.resolve("var/lib/dpkg/status.d"));
-        for (String name : SYSTEM_PACKAGES) {
+        for (String name : systemPackages()) {
             Files.writeString(records.resolve(name), run("dpkg-query", "--status", name));
             for (String file : run("dpkg-query", "--listfiles", name).lines().toList()) {
                 Matcher matcher = SYSTEM_FILE.matcher(file);
@@ -230,6 +244,19 @@ final class LinuxPackages {
                 }
             }
         }
+    }
+
+    /** {@return the packages for the image, with those of the libraries that the tools need on this machine} */
+    private Set<String> systemPackages() throws IOException, InterruptedException {
+        Set<String> packages = new TreeSet<>(SYSTEM_PACKAGES);
+        for (String tool : TOOLS) {
+            Matcher library = Pattern.compile("=> (?:/usr)?(/\\S+)").matcher(run("ldd", "/bin/" + tool));
+            while (library.find()) {
+                String owner = run("dpkg-query", "--search", "*" + library.group(1));
+                packages.add(owner.substring(0, owner.indexOf(':')));
+            }
+        }
+        return packages;
     }
 
     /** {@return all files of a folder; what the image's user writes to belongs to that user} */

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -102,6 +103,20 @@ class PackagesIT {
 
     @Test
     void the_image_contains_all_that_the_command_needs() throws Exception {
+        assertThat(checkInImage(List.of())).contains("is valid");
+    }
+
+    @Test
+    @Tag("nightly") // trains for a minute
+    void the_image_creates_its_aot_cache() throws Exception {
+        assumeTrue(Runtime.version().feature() >= 25, "needs JDK 25");
+
+        assertThat(checkInImage(List.of("HOLDFAST_WAIT_FOR_ARCHIVES=true", "HOLDFAST_SERVER_OPTS=-Xlog:class+load")))
+                .contains("creating the AOT cache", "io.holdfast.etcd.server.LockCall source: shared", "is valid");
+    }
+
+    /** Runs {@code holdfast server --check} in the image, with its environment and further variables. */
+    private String checkInImage(List<String> variables) throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "needs root");
         JsonNode manifest = unpackImage();
         Path root = Files.createDirectory(folder.resolve("root"));
@@ -115,27 +130,21 @@ class PackagesIT {
         Files.setPosixFilePermissions(root.resolve("dev/null"), PosixFilePermissions.fromString("rw-rw-rw-"));
         Files.writeString(root.resolve("tmp/node.yaml"), Files.readString(Path.of("../config/compose/n1.yaml")));
 
-        JsonNode user = json(blob(manifest.get("config"))).get("config").get("User");
-        assertThat(run(
-                        "unshare",
-                        "--mount",
-                        "--pid",
-                        "--fork",
-                        "--mount-proc=" + root.resolve("proc"),
-                        "chroot",
-                        "--userspec=" + user.asText(),
-                        root.toString(),
-                        "/usr/bin/holdfast",
-                        "server",
-                        "--check",
-                        "--config",
-                        "/tmp/node.yaml"))
-                .contains("is valid");
+        JsonNode settings = json(blob(manifest.get("config"))).get("config");
+        List<String> command = new ArrayList<>(List.of("unshare", "--mount", "--pid", "--fork"));
+        command.addAll(List.of("--mount-proc=" + root.resolve("proc"), "env", "-i"));
+        settings.get("Env").forEach(it -> command.add(it.asText()));
+        command.addAll(variables);
+        command.addAll(
+                List.of("/usr/sbin/chroot", "--userspec=" + settings.get("User").asText(), root.toString()));
+        return run(words(command, "/usr/bin/holdfast", "server", "--check", "--config", "/tmp/node.yaml"));
     }
 
     /** Starts a node, and acquires and releases a lock. */
     private void tryCluster(Path command, String variable) throws Exception {
-        List<String> holdfast = List.of("env", "-i", "PATH=/usr/bin:/bin", variable, command.toString());
+        // Otherwise `up` would train an AOT cache beyond the end of the test.
+        String noCache = "HOLDFAST_SERVER_OPTS=-XX:TieredStopAtLevel=1";
+        List<String> holdfast = List.of("env", "-i", "PATH=/usr/bin:/bin", noCache, variable, command.toString());
         String data = folder.resolve("cluster").toString();
         String port = "";
         int code = PORT_IN_USE;
@@ -206,8 +215,6 @@ class PackagesIT {
     private Process start(String... command) throws Exception {
         ProcessBuilder builder =
                 new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true);
-        // Otherwise `up` would train an AOT cache beyond the end of the test.
-        builder.environment().put("HOLDFAST_SERVER_OPTS", "-XX:TieredStopAtLevel=1");
         Process process = builder.start();
         process.getOutputStream().close();
         return process;

@@ -36,9 +36,10 @@ final class DataFolder implements AutoCloseable {
     private static final String NEW_IDENTITY = "identity.new";
 
     /**
-     * Files that a folder without an identity can contain: from an interrupted first start, or from the file system.
+     * Files that a folder without an identity can contain: from an interrupted first start, from the file system, or
+     * from the launcher in the container image.
      */
-    static final Set<String> HARMLESS = Set.of(LOCK, NEW_IDENTITY, "lost+found");
+    static final Set<String> HARMLESS = Set.of(LOCK, NEW_IDENTITY, "lost+found", "aot-cache");
 
     private static final DateTimeFormatter ASIDE =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);

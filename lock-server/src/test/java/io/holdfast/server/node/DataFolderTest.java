@@ -73,6 +73,7 @@ class DataFolderTest {
         Files.createFile(data.resolve("lock"));
         Files.writeString(data.resolve("identity.new"), "format=", UTF_8);
         Files.createDirectory(data.resolve("lost+found"));
+        Files.createDirectory(data.resolve("aot-cache"));
 
         DataFolder.open(TestNode.config(root, "n1", data)).close();
 
