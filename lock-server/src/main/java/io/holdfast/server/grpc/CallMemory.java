@@ -34,12 +34,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the memory of all calls under way on this node (invariant I8). Thread safe.
  *
- * <p>Requests count here, also incomplete ones. Calls that keep or return a lock have an account of their own, so that
- * holders keep their leases under overload. Open streams have a third one. If the ordinary account is full, a reserve
- * serves connections that have few calls, and calls that another node has already admitted. Forwarded commands of doors
- * have a second one.
+ * <p>Complete requests count here. Calls that keep or return a lock have an account of their own, so that holders keep
+ * their leases under overload. Its second half is for connections that use little of it. Open streams have a third
+ * account. If the ordinary one is full, a reserve serves connections that have few calls, and calls that another node
+ * has already admitted. Forwarded commands of doors have a second reserve.
  *
- * <p>Responses count for their connection, from before they are encoded until they have left.
+ * <p>What a client can leave unfinished counts for its connection, where it cannot keep others out: a request until it
+ * is complete, and a response from before it is encoded until it has left.
  */
 final class CallMemory implements ServerInterceptor {
     /** The objects of gRPC, the router and the proposer for one call. */
@@ -50,6 +51,9 @@ final class CallMemory implements ServerInterceptor {
 
     /** A connection can use the reserve while its calls have less than this fraction of the ordinary account. */
     private static final int MODEST_DIVISOR = 2_048;
+
+    /** A connection can use the second half of the account for renewals while it has less than this fraction of it. */
+    private static final int MODEST_KEEPING_DIVISOR = 64;
 
     private static final Context.Key<IncompleteRequest> INCOMPLETE = Context.key("holdfast-incomplete-request");
 
@@ -120,8 +124,11 @@ final class CallMemory implements ServerInterceptor {
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         ClientConnectionMemory connection = ClientConnectionMemory.of(call.getAttributes());
-        CountedCall<Q, A> counted =
-                new CountedCall<>(call, accountOf(call.getMethodDescriptor(), headers, connection), connection);
+        CountedCall<Q, A> counted = new CountedCall<>(
+                call,
+                accountOf(call.getMethodDescriptor(), headers, connection),
+                connection,
+                headers.containsKey(AccessControl.FORWARDED_BY));
         if (counted.ofCall.isFull()) {
             counted.refuse(ErrorReason.OVERLOADED);
             return new ServerCall.Listener<>() {};
@@ -188,10 +195,11 @@ final class CallMemory implements ServerInterceptor {
         private final boolean carriesCalls;
         private final Account account;
         private final ClientConnectionMemory connection;
+        private final boolean isForwarded;
         final Account ofCall;
         volatile boolean isRefused;
 
-        private long callBytes = CALL_BYTES;
+        private long callBytes;
         private long ofRequest;
         private long ofIncompleteRequest;
         private @Nullable Counted<?> response;
@@ -200,8 +208,9 @@ final class CallMemory implements ServerInterceptor {
         private boolean isClosed;
         private boolean hasEnded;
 
-        CountedCall(ServerCall<Q, A> call, Account account, ClientConnectionMemory connection) {
+        CountedCall(ServerCall<Q, A> call, Account account, ClientConnectionMemory connection, boolean isForwarded) {
             super(call);
+            this.isForwarded = isForwarded;
             this.connection = connection;
             this.type = call.getMethodDescriptor().getType();
             this.carriesCalls = CallServiceGrpc.SERVICE_NAME.equals(
@@ -215,7 +224,11 @@ final class CallMemory implements ServerInterceptor {
          */
         synchronized void started() {
             isCounting = !isClosed;
-            add(ofCall, callBytes);
+            if (type == MethodType.UNARY) {
+                setIncompleteBytes(CALL_BYTES);
+            } else {
+                setCallBytes(CALL_BYTES);
+            }
         }
 
         private void add(Account to, long bytes) {
@@ -223,29 +236,56 @@ final class CallMemory implements ServerInterceptor {
                 to.used().addAndGet(bytes);
                 if (to.equals(ordinary) || to.equals(reserve)) {
                     connection.requestBytes().addAndGet(bytes);
+                } else if (to.equals(keeping)) {
+                    connection.keepingBytes().addAndGet(bytes);
                 }
             }
         }
 
         synchronized void receiving(long bytes) {
-            ofIncompleteRequest += bytes;
-            add(account, bytes);
-            if (ofIncompleteRequest > CALL_BYTES && account.isFull()) {
+            long total = ofIncompleteRequest + bytes;
+            if (total > 2 * CALL_BYTES && account.used().get() + total >= account.maxBytes()) {
                 refuse(type.clientSendsOneMessage() ? ErrorReason.OVERLOADED : ErrorReason.OUTCOME_UNKNOWN);
+            } else {
+                setIncompleteBytes(total);
             }
         }
 
         /** {@return whether the request may be handled} */
         synchronized boolean received(int bytes) {
-            add(account, -ofIncompleteRequest);
-            ofIncompleteRequest = 0;
-            if (type == MethodType.SERVER_STREAMING) {
-                add(ofCall, -callBytes);
-                callBytes = 0;
+            setIncompleteBytes(0);
+            if (type == MethodType.UNARY && hasNoRoom()) {
+                refuse(ErrorReason.OVERLOADED);
+            } else if (type == MethodType.SERVER_STREAMING) {
+                setCallBytes(0);
             } else if (!carriesCalls) { // each of its calls is counted by itself
+                setCallBytes(CALL_BYTES);
                 setRequestBytes((long) REQUEST_FACTOR * bytes);
             }
             return !isClosed;
+        }
+
+        /** The account had room when the call began, but many calls can begin before their requests arrive. */
+        private boolean hasNoRoom() {
+            long used = account.used().get();
+            long max = account.maxBytes();
+            boolean exceedsShare = account.equals(keeping)
+                    && !isForwarded
+                    && used >= max / 2
+                    && connection.keepingBytes().get() >= max / MODEST_KEEPING_DIVISOR;
+            return exceedsShare || used >= max + max / 4;
+        }
+
+        private void setIncompleteBytes(long bytes) {
+            if (isCounting) {
+                connection.answers().add(bytes - ofIncompleteRequest);
+            }
+            ofIncompleteRequest = bytes;
+        }
+
+        private void setCallBytes(long bytes) {
+            add(ofCall, bytes - callBytes);
+            callBytes = bytes;
         }
 
         private void setRequestBytes(long bytes) {
@@ -288,8 +328,9 @@ final class CallMemory implements ServerInterceptor {
             if (response != null) {
                 response.free();
             }
-            add(ofCall, -callBytes);
-            add(account, -ofRequest - ofIncompleteRequest);
+            setIncompleteBytes(0);
+            setCallBytes(0);
+            setRequestBytes(0);
             isCounting = false;
         }
 

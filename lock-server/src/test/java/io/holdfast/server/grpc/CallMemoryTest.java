@@ -27,6 +27,7 @@ import io.holdfast.v1.GiveUpAllRequest;
 import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.RenewRequest;
+import io.holdfast.v1.RenewResponse;
 import io.holdfast.v1.Terms;
 import io.holdfast.v1.Want;
 import java.time.Duration;
@@ -187,6 +188,51 @@ class CallMemoryTest {
         assertThat(forwardRedisCommands()).isEqualTo(ListValue.getDefaultInstance());
         assertThat(otherClient().acquire(Requests.acquire("free", "B").build()).hasGranted())
                 .isTrue();
+    }
+
+    @Test
+    void requests_that_never_arrive_stop_no_renewal_of_another_client() {
+        var unused = door.locks().acquire(large("job"));
+        LockServiceGrpc.LockServiceBlockingStub quiet = otherClient();
+        List<ClientCall<?, ?>> open = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            ClientCall<RenewRequest, RenewResponse> call =
+                    door.channel.newCall(LockServiceGrpc.getRenewMethod(), CallOptions.DEFAULT);
+            call.start(new ClientCall.Listener<>() {}, new Metadata());
+            open.add(call);
+        }
+        assertThat(listOrError()).as("a later call sends the earlier ones").isEqualTo("locks: 1");
+        assertThat(door.door.callBytes()).isGreaterThanOrEqualTo(MAX_BYTES / 2);
+
+        assertThat(quiet.renew(renewal("job")).hasRenewed()).isTrue();
+
+        open.forEach(call -> call.cancel("the client leaves", null));
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() == 0);
+    }
+
+    @Test
+    void the_renewals_of_one_connection_leave_room_for_those_of_others() {
+        var unused = door.locks().acquire(large("job"));
+        List<Future<?>> unanswered = new ArrayList<>();
+        while (unanswered.isEmpty() || !unanswered.getLast().isDone()) {
+            int before = door.store.commandCount();
+            unanswered.add(door.store.answerNextLater());
+            unanswered.add(LockServiceGrpc.newFutureStub(door.channel).renew(renewal("missing")));
+            await().pollInterval(Duration.ofMillis(1))
+                    .until(() -> door.store.commandCount() > before
+                            || unanswered.getLast().isDone());
+        }
+        int before = door.store.commandCount();
+
+        Future<?> ofOther =
+                LockServiceGrpc.newFutureStub(otherClient().getChannel()).renew(renewal("job"));
+
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.store.commandCount() > before || ofOther.isDone());
+        assertThat(door.store.commandCount()).isEqualTo(before + 1);
+    }
+
+    private static RenewRequest renewal(String name) {
+        return RenewRequest.newBuilder().setName(name).setOwnerId("A").build();
     }
 
     /** Makes the call in which a follower sends the commands of a Redis client, also its renewals. */
