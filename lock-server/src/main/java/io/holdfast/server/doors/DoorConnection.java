@@ -34,8 +34,9 @@ final class DoorConnection implements DoorClient {
     private final ConnectionLimits limits;
     private final int maxCommandBytes;
     private final OrderedCommands commands;
-    private final KeyspaceReads reads;
-    private KeyspaceReads.@Nullable OfConnection ownReads;
+
+    /** All forks share it, so that the connection gets one turn. */
+    private final KeyspaceReads.OfConnection reads;
 
     /** Stands for the connection, which all forks share. */
     private final Object connection;
@@ -52,7 +53,7 @@ final class DoorConnection implements DoorClient {
 
     DoorConnection(
             DoorEndpoint endpoint,
-            KeyspaceReads reads,
+            KeyspaceReads.OfConnection reads,
             AccessControl access,
             SocketAddress address,
             ConnectionLimits limits,
@@ -169,9 +170,7 @@ final class DoorConnection implements DoorClient {
 
     @Override
     public void read(Function<DoorCaller, Bytes> command, boolean isLinearizable, CompletableFuture<Bytes> reply) {
-        KeyspaceReads.OfConnection own = ownReads == null ? reads.new OfConnection(limits.buffers()) : ownReads;
-        ownReads = own;
-        ifAllowed(command, false, reply, (encoded, admission) -> own.add(encoded, admission, isLinearizable, reply));
+        ifAllowed(command, false, reply, (encoded, admission) -> reads.add(encoded, admission, isLinearizable, reply));
     }
 
     /** Passes on the encoded command with its admission, or else replies with a refusal. */

@@ -108,7 +108,7 @@ public final class DoorPort implements AutoCloseable {
                         CountedLimits limits = new CountedLimits(counts.account(client, buffers), counts);
                         DoorConnection connection = new DoorConnection(
                                 endpoint,
-                                reads,
+                                reads.new OfConnection(limits.buffers()),
                                 access,
                                 client.remoteAddress(),
                                 limits,

@@ -116,7 +116,7 @@ final class LockCall {
         if (turn.getToken() == 0) {
             call.endIfNodeCannotServe();
         }
-        call.runIfOpen(() -> onTurn(reply));
+        call.runIfOpen(() -> onAnswer(reply, sentNanos));
     }
 
     private void onRefused(EtcdError error) {
@@ -125,6 +125,19 @@ final class LockCall {
             onClosed();
         }
         call.fail(error);
+    }
+
+    /** An answer of the leader can have been under way for longer than the lease, for example if this node froze. */
+    private void onAnswer(EtcdReply reply, long sentNanos) {
+        Turn turn = EtcdCall.parse(Turn.parser(), reply.getResponse());
+        if (turn.getToken() != 0
+                && turn.hasLeaseTimeNanos()
+                && new StateAge(sentNanos, turn.getLeaseTimeNanos())
+                        .canHaveExpired(turn, call.connection().nanoTime())) {
+            checkTurn();
+        } else {
+            onTurn(reply);
+        }
     }
 
     private void onTurn(EtcdReply reply) {
@@ -176,8 +189,10 @@ final class LockCall {
 
     private void checkTurn() {
         closeWatches();
+        long sentNanos = call.connection().nanoTime();
         call.submitUntilAccepted(
-                EtcdCommand.newBuilder().setCheckTurn(queued), reply -> call.runIfOpen(() -> onTurn(reply)));
+                EtcdCommand.newBuilder().setCheckTurn(queued),
+                reply -> call.runIfOpen(() -> onAnswer(reply, sentNanos)));
     }
 
     private void closeWatches() {

@@ -25,8 +25,16 @@ record StateAge(long sentNanos, long leaseTimeNanos) {
      * @param nowNanos the monotonic clock of this node
      */
     boolean isRecent(Turn turn, long nowNanos) {
+        return latest(nowNanos) - turn.getLeaseTimeNanos() <= MAX_AGE_NANOS && !canHaveExpired(turn, nowNanos);
+    }
+
+    /** {@return whether the lease time can have reached the deadline that a turn shows} */
+    boolean canHaveExpired(Turn turn, long nowNanos) {
+        return latest(nowNanos) >= turn.getDeadlineNanos();
+    }
+
+    private long latest(long nowNanos) {
         long elapsed = nowNanos - sentNanos;
-        long latest = leaseTimeNanos + elapsed + elapsed / DRIFT;
-        return latest - turn.getLeaseTimeNanos() <= MAX_AGE_NANOS && latest < turn.getDeadlineNanos();
+        return leaseTimeNanos + elapsed + elapsed / DRIFT;
     }
 }

@@ -23,6 +23,7 @@ import io.holdfast.etcd.v1.TxnRequest;
 import io.holdfast.etcd.v1.UnlockRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -93,6 +94,21 @@ class EtcdEntriesTest {
         };
 
         apply(delete("job/1"));
+
+        assertError(lock.next(), EtcdError.SESSION_EXPIRED);
+    }
+
+    @Test
+    void a_node_that_freezes_while_the_leader_grants_a_free_lock_does_not_report_it_after_the_lease() {
+        grant(WAITER);
+        CompletableFuture<Void> thawed = new CompletableFuture<>();
+        node.beforeReply = thawed;
+        long before = node.entries();
+        Responses lock = client.open("lock/lock", lock(WAITER));
+        await().atMost(Duration.ofSeconds(60)).until(() -> node.entries() > before);
+
+        fallBehind(5_000, () -> node.passSeconds(5));
+        thawed.complete(null);
 
         assertError(lock.next(), EtcdError.SESSION_EXPIRED);
     }
