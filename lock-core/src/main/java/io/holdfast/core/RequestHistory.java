@@ -254,13 +254,13 @@ final class RequestHistory {
      * Does the same for a request that can free memory.
      *
      * @param endsHold whether the request ends a hold, which frees more memory than its answer needs
-     * @param hasToken whether it names the token of the hold, so that it can never end another one
+     * @param isRepeatable whether it names the token and no number of permits, so that a copy has no further effect
      */
     Optional<Outcome> refusalToRemember(
-            RequestIdentity request, LeaseState.@Nullable OfSession session, boolean endsHold, boolean hasToken) {
+            RequestIdentity request, LeaseState.@Nullable OfSession session, boolean endsHold, boolean isRepeatable) {
         if (request instanceof RequestIdentity.Identified one
                 && FinishedRequests.isUndated(one, state.featureLevel())) {
-            return endsHold && hasToken ? Optional.empty() : refusalOfUndated(one, endsHold);
+            return endsHold && isRepeatable ? Optional.empty() : refusalOfUndated(one, endsHold);
         }
         // One answer for each session is always possible.
         boolean isFurtherAnswer =

@@ -231,7 +231,7 @@ final class Requests {
                 release.request(),
                 context.session(),
                 isHeld && isWhole,
-                release.token().isPresent());
+                release.token().isPresent() && release.permits() == 0);
         if (refusal.isPresent()) {
             return refusal.get();
         }

@@ -99,6 +99,22 @@ class RetryMemoryTest {
     }
 
     @Test
+    void a_forgotten_release_of_one_permit_does_not_release_the_last_one() {
+        store.run(acquire(1, "gpus", new HoldMode.Permits(2, 2), TTL));
+        FencingToken token =
+                store.lock("gpus").orElseThrow().holders().getFirst().token();
+        Command releaseOne = new Command.Release(OWNER, new LockName("gpus"), undated(2), Optional.of(token), 1);
+        assertThat(store.run(releaseOne)).isInstanceOf(Outcome.PermitsReleased.class);
+        for (int i = 0; i <= MEMORY; i++) {
+            store.run(acquire(100 + i, "short/" + i, HoldMode.EXCLUSIVE, ofSeconds(1)));
+        }
+        store.pass(ofSeconds(2));
+
+        assertThat(store.run(releaseOne)).isInstanceOf(Outcome.LimitReached.class);
+        assertThat(store.holders("gpus")).containsExactly("A");
+    }
+
+    @Test
     void the_id_of_a_hold_or_waiter_is_refused_with_other_terms() {
         store.tries("busy", "B", TTL);
         store.run(acquire(1, "free", HoldMode.SHARED, TTL));
