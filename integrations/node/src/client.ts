@@ -189,7 +189,7 @@ export class Client implements AsyncDisposable {
 }
 
 function blockArguments<T>(name: Names, second: LockOptions | Work<T>, third?: Work<T>) {
-  const [options, work] = typeof second === "function" && !third ? [{}, second] : [second as LockOptions, third];
+  const [options, work] = typeof second === "function" && !third ? [{}, second] : [(second ?? {}) as LockOptions, third];
   if (typeof work !== "function") {
     throw new InvalidArgument("the work must come last, as in withLock(name, options, async (held) => …)");
   }

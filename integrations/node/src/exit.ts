@@ -10,7 +10,10 @@ const open = new Map<Request, { nodes: Nodes; end?: () => void }>();
 
 /** The program of the thread. It is a text, because a bundler would leave out a file and rewrite a function. */
 const ABANDON = `
-const { clients, done } = require("node:worker_threads").workerData;
+const { threadId, workerData } = require("node:worker_threads");
+const { clients, hasChild, done } = workerData;
+// Threads are numbered from 1. An earlier one, or a child process, can still do the work of a lock.
+const canWorkContinue = hasChild || threadId > 1;
 const post = (client, url, body) => new Promise((resolve, reject) => {
   const options = { ...client.tls, method: "POST", headers: client.headers, signal: AbortSignal.timeout(3000) };
   require(url.split(":")[0]).request(url, options, (answer) => {
@@ -27,6 +30,7 @@ async function call(client, path, body) {
 }
 async function abandonAll(client) {
   for (let it; (it = client.requests.pop()); ) {
+    if (it.isHeld && canWorkContinue) continue;
     const answer = await call(client, it.path + "/give-up", { ...it.subject, tag: it.tag });
     if (!answer) return;
     if (answer.granted) await call(client, it.path + "/release", { ...it.subject, token: answer.granted.token });
@@ -37,7 +41,7 @@ Promise.allSettled(clients.flatMap((it) => Array.from({ length: 8 }, () => aband
   Atomics.notify(done, 0);
 });`;
 
-/** Another thread sends the requests. This one is blocked meanwhile, so no work continues without its lock. */
+/** Another thread sends the requests. This one is blocked meanwhile, so its work does not continue without a lock. */
 function abandonNow(): void {
   const all = [...open];
   // Later listeners of the exit must not see a released lock as held.
@@ -48,10 +52,13 @@ function abandonNow(): void {
       apis: nodes.urls.map((_, i) => nodes.apiOf(nodes.route.node + i)),
       headers: nodes.headers(),
       tls: nodes.tls,
-      requests: all.filter(([request, it]) => it.nodes === nodes && request.tag).map(([request]) => request),
+      requests: all
+        .filter(([request, it]) => it.nodes === nodes && request.tag)
+        .map(([{ path, subject, tag }, it]) => ({ path, subject, tag, isHeld: it.end !== undefined })),
     }));
     const done = new Int32Array(new SharedArrayBuffer(4));
-    new Worker(ABANDON, { eval: true, execArgv: [], env: {}, workerData: { clients, done } }).unref();
+    const hasChild = process.getActiveResourcesInfo().includes("ProcessWrap");
+    new Worker(ABANDON, { eval: true, execArgv: [], env: {}, workerData: { clients, hasChild, done } }).unref();
     Atomics.wait(done, 0, 0, MAX_EXIT_MS);
   } catch (error) {
     warn(`The locks stay taken until their leases expire: ${String(error)}`);

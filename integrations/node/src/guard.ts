@@ -124,6 +124,11 @@ export async function fencedTransaction<D extends Database, T>(
       if (row!.newest !== null) throw stale(name, token, BigInt(row!.newest));
     }
     const result = finished(await work(connection as Connection<D>));
+    // The query fails after an ignored error, which the commit reports.
+    const mark = await connection.query("SELECT current_setting('holdfast.presented', true) AS mark").catch(() => {});
+    if (mark && !(mark.rows as { mark: string | null }[])[0]!.mark) {
+      throw new UsageError("the work has ended the transaction, so its later writes were stored without the guard");
+    }
     if ((await connection.query("COMMIT")).command !== "COMMIT") {
       throw new UsageError("the transaction was rolled back, because the work has ignored the error of a statement");
     }

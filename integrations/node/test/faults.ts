@@ -24,9 +24,9 @@ async function scripted(answer: (request: IncomingMessage, body: string) => [num
 }
 
 /** Runs code in a process that holds a lock. Returns its output, and its signal or exit code. */
-async function holder(code: string): Promise<string> {
+async function holder(code: string, endpoint = node(200, GRANT)): Promise<string> {
   const program = `import { connect } from "holdfast";
-    const held = await connect("${await node(200, GRANT)}", { timeoutMs: 60_000 }).lock("a", { ttlMs: 600_000 });
+    const held = await connect("${await endpoint}", { timeoutMs: 60_000 }).lock("a", { ttlMs: 600_000 });
     setTimeout(() => process.exit(1), 5000);
     ${code}`;
   const child = spawn(process.execPath, ["--input-type=module", "-e", program]);
@@ -36,6 +36,21 @@ async function holder(code: string): Promise<string> {
 
 test("a later listener of the exit sees that the lock is released", async () => {
   assert.equal(await holder(`process.on("exit", () => console.log(String(held.isHeld))); process.exit()`), "false\n0");
+});
+
+test("the exit releases no lock while another thread or a child process can do its work", async () => {
+  const releasesAfter = async (code: string) => {
+    let releases = 0;
+    const endpoint = scripted((request) => {
+      releases += request.url!.endsWith("/release") ? 1 : 0;
+      return [200, GRANT];
+    });
+    await holder(`${code}; process.exit()`, endpoint);
+    return releases;
+  };
+  const thread = `new (await import("node:worker_threads")).Worker("setTimeout(() => {}, 9000)", { eval: true, execArgv: [] }).unref()`;
+  const child = `(await import("node:child_process")).spawn("cat")`;
+  assert.deepEqual(await Promise.all(["", thread, child].map(releasesAfter)), [1, 0, 0]);
 });
 
 test("a process that survives its own signal does not continue without its lock", async () => {

@@ -27,7 +27,7 @@ test("a grant has one block, and does not show its owner", async () => {
 
 test("close reports the loss and leaves the release to the work", async () => {
   const [locks, name, losses] = [client(), randomUUID(), [] as string[]];
-  await locks.withLock(`${name}/released`, (held) => held.onLost((loss) => losses.push(loss.message)));
+  await locks.withLock(`${name}/released`, undefined!, (held) => held.onLost((loss) => losses.push(loss.message)));
   const plain = await locks.lock(`${name}/plain`, { ttlMs });
   await assert.rejects(async () => {
     await using held = await locks.lock(name, { ttlMs });
@@ -147,6 +147,7 @@ test("a fenced transaction commits unless its token is stale or its work fails",
   await assert.rejects(insert(held.token - 1n, 2), { name: "StaleToken" });
   await assert.rejects(insert(held, 1), /duplicate key/);
   await assert.rejects(insert(held, 3, "SELECT 1 / 0"), /rolled back/);
+  await assert.rejects(insert(held, 4, "ROLLBACK"), /has ended the transaction/);
   assert.deepEqual((await database.query("SELECT id FROM payments")).rows, [{ id: 1 }]);
 });
 

@@ -2,6 +2,8 @@
 
 import json
 import os
+import subprocess
+import sys
 import threading
 import time
 import unittest
@@ -37,6 +39,14 @@ class Faults(unittest.TestCase):
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
         return f"127.0.0.1:{server.server_port}"
+
+    def test_the_exit_releases_no_lock_while_a_child_process_can_do_its_work(self):
+        for code, releases in (("", 1), ("child = subprocess.Popen('cat', stdin=subprocess.PIPE)", 0)):
+            paths = []
+            node = self.node(lambda path, paths=paths: paths.append(path) or GRANT)
+            program = f"import holdfast, subprocess; held = holdfast.connect('{node}', timeout=60).lock('a', ttl=600)"
+            subprocess.run([sys.executable, "-B", "-c", f"{program}; {code}"], check=True, capture_output=True)
+            self.assertEqual(sum("release" in it for it in paths), releases, code)
 
     def test_a_cancellation_after_the_grant_ends_the_renewals_although_its_request_fails(self):
         node = self.node(lambda path: (403, {"reason": "ACCESS_DENIED"}) if "give-up" in path else GRANT)

@@ -97,6 +97,7 @@ class Threads(WithCluster, unittest.TestCase):
         for function in (generator, async_generator, contextlib.contextmanager(generator), Future):
             self.assertRaisesRegex(UsageError, "after the release", lock(lambda it=function: it()))
         self.assertRaises(UsageError, lock(lambda: map(print, [1])))
+        self.assertRaisesRegex(UsageError, "decorate each method", lock, Future)
         self.assertRaisesRegex(UsageError, "@locks.mutex", self.locks.lock(self.name, ttl=TTL), print)
         self.assert_free()
 

@@ -131,7 +131,7 @@ class Psycopg(Transactions, unittest.TestCase):
             self.assertRaisesRegex(UsageError, "already", self.transaction, TOKEN, "inner")
 
     def test_a_write_after_a_commit_in_the_block_is_still_fenced(self):
-        with self.assertRaises(StaleToken), fenced_transaction(self.database, TOKEN, self.id()):
+        with self.assertRaisesRegex(StaleToken, "by itself"), fenced_transaction(self.database, TOKEN, self.id()):
             self.commit()
             self.admin(f"SELECT holdfast.require('{self.id()}', {TOKEN + 1})")
             self.update(TOKEN, {COLUMN: "late"})

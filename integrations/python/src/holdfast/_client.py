@@ -5,6 +5,7 @@ from __future__ import annotations
 import atexit
 import os
 import ssl
+import sys
 import threading
 import weakref
 from collections.abc import Iterable, Iterator
@@ -215,10 +216,20 @@ def _leader(answer: Json) -> Leader | None:
     return Leader(info.holders[0].value, info.holders[0].token) if info and info.holders else None
 
 
+def _has_children() -> bool:
+    if not hasattr(os, "waitid"):
+        return "multiprocessing" in sys.modules and bool(sys.modules["multiprocessing"].active_children())
+    try:
+        os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
+    except ChildProcessError:
+        return False
+    return True
+
+
 @atexit.register
 def _close_all() -> None:
-    # Any thread of the program that still runs can have been given a lock.
+    # Any thread or child process that still runs can do the work of a lock.
     others = [it for it in threading.enumerate() if it is not threading.current_thread()]
-    has_work_ended = all(it.name.startswith("holdfast-") for it in others)
+    has_work_ended = all(it.name.startswith("holdfast-") for it in others) and not _has_children()
     for client in list(_clients):
         client._process().close(has_work_ended)

@@ -264,6 +264,8 @@ class Mutex(MutexState[Held]):
 
     def __call__(self, function: F) -> F:
         """Runs each call of a function under the lock."""
+        if inspect.isclass(function):
+            raise UsageError(f"a lock on the class {function.__name__} would protect no method; decorate each method")
         kinds = inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction
         if any(is_kind(inspect.unwrap(function)) for is_kind in kinds):
             raise too_late(function)

@@ -101,7 +101,11 @@ def fenced_transaction(
         if not driver.run("SELECT current_setting('holdfast.presented', true)", [])[1][0][0]:
             raise UsageError("the connection is in autocommit mode, so the token would protect nothing; switch it off")
         yield
-        present(again=True)  # the block can have committed, and then written in a new transaction
+        try:
+            present(again=True)
+        except StaleToken as error:
+            problem = f"the block has committed by itself, and token {token} has become stale since"
+            raise StaleToken(f"{problem}; what it has committed is stored without the guard", "STALE", True) from error
 
 
 def _token(held: HeldState | int) -> int:
