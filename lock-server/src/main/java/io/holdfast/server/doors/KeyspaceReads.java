@@ -8,6 +8,7 @@ import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.server.access.Admission;
 import io.holdfast.server.error.ApiException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -27,10 +28,17 @@ import org.slf4j.LoggerFactory;
  * Answers the reads of one door's clients from the state of this node, without log entries. Thread safe.
  *
  * <p>A linearizable read first asks the leader for a log index, and waits until this node has applied that. One thread
- * executes the reads, one for each connection in turn, so that expensive reads delay others little (invariant I8).
+ * executes the reads, one for each connection in turn, so that expensive reads delay others little (invariant I8). No
+ * entry is applied during a read, so the thread pauses after a long one.
  */
 final class KeyspaceReads {
     private static final Logger LOG = LoggerFactory.getLogger(KeyspaceReads.class);
+
+    /** Between shorter reads, this node applies entries quickly enough. */
+    private static final long LONG_READ_NANOS = Duration.ofMillis(1).toNanos();
+
+    /** Long reads take at most a third of the time, so those of two ports still leave some for the log. */
+    private static final int PAUSE_FACTOR = 2;
 
     private final DoorEndpoint endpoint;
     private final DoorNotifier notifier;
@@ -40,6 +48,9 @@ final class KeyspaceReads {
     // This object's lock guards the two. No other lock is taken while it is held.
     private final NavigableMap<Long, List<Waiter>> byIndex = new TreeMap<>();
     private long appliedIndex;
+
+    /** How long the last read has stopped the log. Only the thread for reads uses it. */
+    private long readNanos;
 
     /** Tells whether this node has applied a log index in time. */
     private record Waiter(CompletableFuture<Boolean> isApplied) {}
@@ -90,6 +101,17 @@ final class KeyspaceReads {
             waiter.isApplied.complete(false);
         });
         return waiter.isApplied.whenComplete((any, failure) -> cancel.run());
+    }
+
+    private void pauseAfterLongRead() {
+        if (readNanos >= LONG_READ_NANOS) {
+            try {
+                Thread.sleep(Duration.ofNanos(PAUSE_FACTOR * readNanos));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt(); // the port is being closed
+            }
+        }
+        readNanos = 0;
     }
 
     /** The reads of one connection, which are answered in their order. */
@@ -143,6 +165,7 @@ final class KeyspaceReads {
             try {
                 thread.execute(() -> {
                     answer(reads.remove(), isUpToDate);
+                    pauseAfterLongRead();
                     if (reads.isEmpty()) {
                         startNext();
                     } else {
@@ -179,8 +202,10 @@ final class KeyspaceReads {
             } catch (ApiException e) {
                 return false;
             }
+            long start = endpoint.nanoTime();
             Bytes reply =
                     table.keyspace(endpoint.door().keyspace()).query(table.clockNanos(), read.command, Budget.strict());
+            readNanos = endpoint.nanoTime() - start;
             notifier.replyInLogOrder(buffers.hold(reply, reply.length()), read.reply);
             return true;
         }

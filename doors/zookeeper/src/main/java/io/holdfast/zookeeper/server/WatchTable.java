@@ -34,6 +34,9 @@ final class WatchTable {
 
     private static final int[] KINDS = {DATA, CHILDREN, PERSISTENT, RECURSIVE};
 
+    /** With more notifications before a reply, the slice ends there, so that all connections share their bytes. */
+    private static final int MAX_UNSHARED = 16;
+
     private final Map<String, Set<ConnectionWatches>> byPath = new HashMap<>();
     private int recursiveWatches;
     private volatile int size;
@@ -109,7 +112,11 @@ final class WatchTable {
             matches.keySet().forEach(path -> select(connection, path, selected));
         }
         settled.put(connection, slice.size());
-        selected.stream().forEach(i -> connection.send(slice.get(i)));
+        if (selected.cardinality() <= MAX_UNSHARED) {
+            selected.stream().forEach(i -> connection.send(slice.get(i)));
+        } else {
+            sendSlice(Set.of(), new LinkedHashMap<>(Map.of(connection, selected)));
+        }
     }
 
     /** They get no notification for a lasting watch either, because their client would use up the other one. */
@@ -154,10 +161,12 @@ final class WatchTable {
 
     /** Each connection gets a notification once, however many of its watches match. */
     private void sendSlice(Set<ConnectionWatches> skipped) {
-        if (slice.isEmpty()) {
-            return;
+        if (!slice.isEmpty()) {
+            sendSlice(skipped, new LinkedHashMap<>());
         }
-        Map<ConnectionWatches, BitSet> selections = new LinkedHashMap<>();
+    }
+
+    private void sendSlice(Set<ConnectionWatches> skipped, Map<ConnectionWatches, BitSet> selections) {
         for (String path : matches.keySet()) {
             for (ConnectionWatches connection : List.copyOf(byPath.getOrDefault(path, Set.of()))) {
                 if (!skipped.contains(connection)) {

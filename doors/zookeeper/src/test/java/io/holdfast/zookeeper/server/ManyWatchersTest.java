@@ -71,6 +71,29 @@ class ManyWatchersTest {
     }
 
     @Test
+    void connections_with_a_request_under_way_share_the_bytes_of_notifications_too() {
+        node.buffers = new ConnectionBuffers(400_000);
+        node.firstToken = OptionalLong.empty(); // puts the reads directly behind the deletions in the log
+        WireClient owner = owner();
+        List<WireClient> watchers = IntStream.range(0, 70)
+                .mapToObj(i -> watcher(AddWatchMode.PERSISTENT_RECURSIVE))
+                .toList();
+        setWritable(false);
+        node.isStopped = true;
+        owner.send(OpCode.closeSession);
+        watchers.forEach(it -> it.send(OpCode.getChildren, new GetChildrenRequest(FOLDER, false)));
+        node.isStopped = false;
+        node.settle();
+
+        setWritable(true);
+
+        assertThat(watchers).allSatisfy(it -> {
+            assertThat(it.receive()).isPresent();
+            assertThat(it.events).containsExactlyElementsOf(deletions());
+        });
+    }
+
+    @Test
     void changes_that_wait_for_the_thread_share_a_slice() {
         node.buffers = new ConnectionBuffers(1_000_000); // half of what a slice for each change needs
         WireClient owner = WireClient.of(node);
