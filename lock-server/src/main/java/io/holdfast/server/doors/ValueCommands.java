@@ -13,7 +13,8 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * The form in which nodes send each other the commands of a door and their outcomes, until the cluster has feature level 9. Released versions know no other.
+ * The form in which nodes send each other the commands of a door and their outcomes, until the cluster has feature
+ * level 9. Released versions know no other.
  *
  * <p>A command without a request id is a string, and so is its reply; all versions know this form. A command with one
  * is a list: the string, the id with its issue time, and whether it follows the previous one.

@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 /**
  * Serves the ZooKeeper clients of one node, and has what their connections share. Thread safe.
  *
- * <p>Replies and changes arrive in log order, so a watch starts
- * exactly at the read that sets it, and its notification is sent before any reply that shows the change. One thread
- * handles them and owns the watches, and the threads of the connections never wait for it.
+ * <p>Replies and changes arrive in log order, so a watch starts exactly at the read that sets it, and its notification
+ * is sent before any reply that shows the change. One thread handles them and owns the watches, and the threads of the
+ * connections never wait for it.
  */
 final class KeeperConnections implements OpenDoor {
     /**

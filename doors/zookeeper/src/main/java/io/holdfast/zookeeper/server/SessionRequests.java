@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Submits the requests of one connection after its handshake, and answers them in their order.
  *
- * <p>A read is answered outside the log if no command of the connection is under way, and a later command waits for
- * it. Each other request except a ping is one numbered command, and the tree refuses a gap in the numbers. If a command is
+ * <p>A read is answered outside the log if no command of the connection is under way, and a later command waits for it.
+ * Each other request except a ping is one numbered command, and the tree refuses a gap in the numbers. If a command is
  * refused or its outcome is unknown, no later one has an effect, and the connection is closed. A request that concerns
  * only the connection is sent as a ping, and handled at the place of that command in the log.
  *
