@@ -78,10 +78,10 @@ class ManyWatchersTest {
         List<WireClient> watchers = IntStream.range(0, 70)
                 .mapToObj(i -> watcher(AddWatchMode.PERSISTENT_RECURSIVE))
                 .toList();
-        setWritable(false);
         node.isStopped = true;
         owner.send(OpCode.closeSession);
         watchers.forEach(it -> it.send(OpCode.getChildren, new GetChildrenRequest(FOLDER, false)));
+        setWritable(false);
         node.isStopped = false;
         node.settle();
 
