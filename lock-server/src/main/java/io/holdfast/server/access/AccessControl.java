@@ -219,6 +219,13 @@ public final class AccessControl {
                 : caller.isForwarded() || caller.equals(Caller.NODE);
     }
 
+    /** {@return the same before the caller is identified} */
+    public boolean isForwarded(Metadata headers) {
+        String expected = policy.nodeSecret();
+        String secret = headers.get(NODE_SECRET);
+        return expected.isEmpty() ? headers.containsKey(FORWARDED_BY) : secret != null && isEqual(secret, expected);
+    }
+
     private Optional<Caller> byAuthorization(String header, AccessPolicy now) {
         return header.regionMatches(true, 0, SCHEME, 0, SCHEME.length())
                 ? byToken(header.substring(SCHEME.length()).strip(), now)

@@ -14,7 +14,6 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.door.ConnectionBuffers.Counted;
-import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.EncodedEvents;
 import io.holdfast.server.access.MethodPermissions;
 import io.holdfast.server.doors.DoorEndpoint;
@@ -29,18 +28,20 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory of all calls under way on this node (invariant I8). Thread safe.
  *
- * <p>Complete requests count here. Calls that keep or return a lock have an account of their own, so that holders keep
- * their leases under overload. Its second half is for connections that use little of it. Open streams have a third
- * account. If the ordinary one is full, a reserve serves connections that have few calls, and calls that another node
- * has already admitted. Forwarded commands of doors have a second reserve.
+ * <p>Whatever a client can leave unfinished counts for its connection, where it cannot keep others out: a request until
+ * the client has ended its side of the call, the last request of a stream, and a response until it has left.
  *
- * <p>What a client can leave unfinished counts for its connection, where it cannot keep others out: a request until it
- * is complete, and a response from before it is encoded until it has left.
+ * <p>A call that the node finishes by itself counts in a shared account. Calls that keep or return a lock have one of
+ * their own, so that holders keep their leases under overload. Its second half is for connections that use little of
+ * it. Streams of requests have a third account. If the ordinary one is full, a reserve serves small calls of
+ * connections that have few, and calls that another node has already admitted. Forwarded commands of doors have a
+ * second reserve.
  */
 final class CallMemory implements ServerInterceptor {
     /** The objects of gRPC, the router and the proposer for one call. */
@@ -52,6 +53,12 @@ final class CallMemory implements ServerInterceptor {
     /** A connection can use the reserve while its calls have less than this fraction of the ordinary account. */
     private static final int MODEST_DIVISOR = 2_048;
 
+    /** A larger call is not modest, whatever else its connection does. */
+    private static final int MODEST_CALL_BYTES = 32 << 10;
+
+    /** This much of the request of a stream belongs to the fixed cost of the stream or watcher. */
+    private static final int SMALL_REQUEST_BYTES = 1 << 10;
+
     /** A connection can use the second half of the account for renewals while it has less than this fraction of it. */
     private static final int MODEST_KEEPING_DIVISOR = 64;
 
@@ -62,6 +69,7 @@ final class CallMemory implements ServerInterceptor {
     private final Account streams;
     private final Account reserve;
     private final Account doorReserve;
+    private final Predicate<Metadata> isForwarded;
     private final Map<String, Account> byMethod = new ConcurrentHashMap<>();
 
     private record Account(long maxBytes, AtomicLong used) {
@@ -73,8 +81,11 @@ final class CallMemory implements ServerInterceptor {
     /**
      * Creates accounts of this size for ordinary calls and for streams, and of half as much for calls that keep or
      * return a lock.
+     *
+     * @param isForwarded tells whether a call comes from another node
      */
-    CallMemory(long maxBytes) {
+    CallMemory(long maxBytes, Predicate<Metadata> isForwarded) {
+        this.isForwarded = isForwarded;
         ordinary = new Account(maxBytes, new AtomicLong());
         keeping = new Account(maxBytes / 2, new AtomicLong());
         streams = new Account(maxBytes, new AtomicLong());
@@ -123,13 +134,8 @@ final class CallMemory implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        ClientConnectionMemory connection = ClientConnectionMemory.of(call.getAttributes());
-        CountedCall<Q, A> counted = new CountedCall<>(
-                call,
-                accountOf(call.getMethodDescriptor(), headers, connection),
-                connection,
-                headers.containsKey(AccessControl.FORWARDED_BY));
-        if (counted.ofCall.isFull()) {
+        CountedCall<Q, A> counted = new CountedCall<>(call, headers);
+        if (counted.isUnlikelyToFit()) {
             counted.refuse(ErrorReason.OVERLOADED);
             return new ServerCall.Listener<>() {};
         }
@@ -144,6 +150,13 @@ final class CallMemory implements ServerInterceptor {
             public void onMessage(Q request) {
                 if (counted.received(((MessageLite) request).getSerializedSize())) {
                     super.onMessage(request);
+                }
+            }
+
+            @Override
+            public void onHalfClose() {
+                if (counted.completed()) {
+                    super.onHalfClose();
                 }
             }
 
@@ -171,52 +184,69 @@ final class CallMemory implements ServerInterceptor {
         };
     }
 
-    private Account accountOf(MethodDescriptor<?, ?> method, Metadata headers, ClientConnectionMemory connection) {
-        Account usual = byMethod.computeIfAbsent(
+    private Account usualAccountOf(MethodDescriptor<?, ?> method) {
+        return byMethod.computeIfAbsent(
                 method.getFullMethodName(),
                 name -> MethodPermissions.isLimited(method) && !MethodPermissions.explainsOutage(method)
                         ? ordinary
                         : keeping);
-        if (!ordinary.isFull() || method.getType() != MethodType.UNARY) {
-            return usual;
-        }
-        if (method.getFullMethodName().startsWith(DoorEndpoint.SERVICE_PREFIX)) {
-            // A node's own commands renew many sessions. Those of its clients can be renewals too.
-            return headers.containsKey(PeerForwarder.OWN_REQUEST) ? keeping : doorReserve;
-        }
-        boolean isModest = headers.containsKey(AccessControl.FORWARDED_BY)
-                || connection.requestBytes().get() < ordinary.maxBytes() / MODEST_DIVISOR;
-        return usual.equals(ordinary) && isModest ? reserve : usual;
     }
 
-    /** A call and its share of an account. This object guards its fields, and the messages and the end of the call. */
+    /** A call and its share of the accounts. This object guards its fields, and the messages and the end of the call. */
     private final class CountedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final MethodType type;
+        private final Metadata headers;
         private final boolean carriesCalls;
-        private final Account account;
         private final ClientConnectionMemory connection;
-        private final boolean isForwarded;
-        final Account ofCall;
         volatile boolean isRefused;
 
+        // What counts in shared accounts. That of a unary call is final when the call is complete.
+        private Account account;
         private long callBytes;
         private long ofRequest;
+
+        // What counts for the connection.
         private long ofIncompleteRequest;
+        private long ofKeptRequest;
         private @Nullable Counted<?> response;
         private long ofStreamedResponses;
+
+        private int lastRequestBytes;
         private boolean isCounting;
         private boolean isClosed;
         private boolean hasEnded;
 
-        CountedCall(ServerCall<Q, A> call, Account account, ClientConnectionMemory connection, boolean isForwarded) {
+        CountedCall(ServerCall<Q, A> call, Metadata headers) {
             super(call);
-            this.isForwarded = isForwarded;
-            this.connection = connection;
+            this.headers = headers;
+            this.connection = ClientConnectionMemory.of(call.getAttributes());
             this.type = call.getMethodDescriptor().getType();
             this.carriesCalls = CallServiceGrpc.SERVICE_NAME.equals(
                     call.getMethodDescriptor().getServiceName());
-            this.account = account;
-            this.ofCall = type == MethodType.UNARY ? account : streams;
+            this.account = accountFor(0);
+        }
+
+        private Account accountFor(long bytes) {
+            Account usual = usualAccountOf(getMethodDescriptor());
+            if (!ordinary.isFull() || type != MethodType.UNARY) {
+                return usual;
+            }
+            if (getMethodDescriptor().getFullMethodName().startsWith(DoorEndpoint.SERVICE_PREFIX)) {
+                // A node's own commands renew many sessions. Those of its clients can be renewals too.
+                return headers.containsKey(PeerForwarder.OWN_REQUEST) ? keeping : doorReserve;
+            }
+            boolean isModest = bytes <= MODEST_CALL_BYTES
+                    && connection.requestBytes().get() < ordinary.maxBytes() / MODEST_DIVISOR;
+            return usual.equals(ordinary) && (isModest || isForwarded.test(headers)) ? reserve : usual;
+        }
+
+        private Account accountOfCall() {
+            return type == MethodType.UNARY ? account : streams;
+        }
+
+        /** {@return whether its account is full already, so that its request need not be read} */
+        synchronized boolean isUnlikelyToFit() {
+            return accountOfCall().isFull();
         }
 
         /**
@@ -224,8 +254,8 @@ final class CallMemory implements ServerInterceptor {
          */
         synchronized void started() {
             isCounting = !isClosed;
-            if (type == MethodType.UNARY) {
-                setIncompleteBytes(CALL_BYTES);
+            if (type.clientSendsOneMessage()) {
+                setKeptBytes(CALL_BYTES);
             } else {
                 setCallBytes(CALL_BYTES);
             }
@@ -244,7 +274,7 @@ final class CallMemory implements ServerInterceptor {
 
         synchronized void receiving(long bytes) {
             long total = ofIncompleteRequest + bytes;
-            if (total > 2 * CALL_BYTES && account.used().get() + total >= account.maxBytes()) {
+            if (total > CALL_BYTES && account.used().get() + total >= account.maxBytes()) {
                 refuse(type.clientSendsOneMessage() ? ErrorReason.OVERLOADED : ErrorReason.OUTCOME_UNKNOWN);
             } else {
                 setIncompleteBytes(total);
@@ -254,37 +284,61 @@ final class CallMemory implements ServerInterceptor {
         /** {@return whether the request may be handled} */
         synchronized boolean received(int bytes) {
             setIncompleteBytes(0);
-            if (type == MethodType.UNARY && hasNoRoom()) {
-                refuse(ErrorReason.OVERLOADED);
-            } else if (type == MethodType.SERVER_STREAMING) {
-                setCallBytes(0);
-            } else if (!carriesCalls) { // each of its calls is counted by itself
-                setCallBytes(CALL_BYTES);
-                setRequestBytes((long) REQUEST_FACTOR * bytes);
+            lastRequestBytes = bytes;
+            if (type.clientSendsOneMessage()) {
+                setKeptBytes(CALL_BYTES + (long) REQUEST_FACTOR * bytes);
+            } else {
+                keepLastRequest();
+                if (!carriesCalls) { // each of its calls is counted by itself
+                    setRequestBytes((long) REQUEST_FACTOR * bytes);
+                }
             }
             return !isClosed;
         }
 
-        /** The account had room when the call began, but many calls can begin before their requests arrive. */
-        private boolean hasNoRoom() {
-            long used = account.used().get();
-            long max = account.maxBytes();
-            boolean exceedsShare = account.equals(keeping)
-                    && !isForwarded
-                    && used >= max / 2
-                    && connection.keepingBytes().get() >= max / MODEST_KEEPING_DIVISOR;
-            return exceedsShare || used >= max + max / 4;
+        /** {@return whether the call may be executed, now that its client has sent everything} */
+        synchronized boolean completed() {
+            if (type == MethodType.SERVER_STREAMING) {
+                keepLastRequest();
+            } else if (type == MethodType.UNARY && !isClosed) {
+                long bytes = ofKeptRequest;
+                setKeptBytes(0);
+                account = accountFor(bytes);
+                if (account.isFull() || exceedsShare(bytes)) {
+                    refuse(ErrorReason.OVERLOADED);
+                } else {
+                    setCallBytes(CALL_BYTES);
+                    setRequestBytes(bytes - CALL_BYTES);
+                }
+            }
+            return !isRefused;
+        }
+
+        private boolean exceedsShare(long bytes) {
+            long modest = Math.max(keeping.maxBytes() / MODEST_KEEPING_DIVISOR, 2 * CALL_BYTES);
+            return account.equals(keeping)
+                    && keeping.used().get() >= keeping.maxBytes() / 2
+                    && connection.keepingBytes().get() + bytes > modest
+                    && !isForwarded.test(headers);
+        }
+
+        /** The check of permissions keeps it until the next one arrives. */
+        private void keepLastRequest() {
+            setKeptBytes(2L * Math.max(0, lastRequestBytes - SMALL_REQUEST_BYTES));
         }
 
         private void setIncompleteBytes(long bytes) {
-            if (isCounting) {
-                connection.answers().add(bytes - ofIncompleteRequest);
-            }
+            connection.answers().add(isCounting ? bytes - ofIncompleteRequest : 0);
             ofIncompleteRequest = bytes;
         }
 
+        private void setKeptBytes(long bytes) {
+            connection.answers().add(isCounting ? bytes - ofKeptRequest : 0);
+            ofKeptRequest = bytes;
+        }
+
         private void setCallBytes(long bytes) {
-            add(ofCall, bytes - callBytes);
+            add(accountOfCall(), bytes - callBytes);
             callBytes = bytes;
         }
 
@@ -329,6 +383,7 @@ final class CallMemory implements ServerInterceptor {
                 response.free();
             }
             setIncompleteBytes(0);
+            setKeptBytes(0);
             setCallBytes(0);
             setRequestBytes(0);
             isCounting = false;

@@ -167,7 +167,7 @@ public final class GrpcDoor {
         PortCounts counts = access.limits().counts(ClientLimits.Port.CLIENT);
         Runnable onTooLarge = counts.tooLarge()::increment;
         services = new ApiServices(config, identity, store, cluster, router, peers, operations, watchers, onTooLarge);
-        callMemory = new CallMemory(config.maxCallBytes());
+        callMemory = new CallMemory(config.maxCallBytes(), access::isForwarded);
         answers = new ConnectionBuffers(Math.max(MIN_ANSWER_BYTES, config.maxCallBytes()));
         GrpcConnections connections = new GrpcConnections(answers, counts);
         UnaryOperator<ServerServiceDefinition> guard =

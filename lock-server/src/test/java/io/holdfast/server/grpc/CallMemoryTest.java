@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.ListValue;
 import com.google.protobuf.UnknownFieldSet;
 import io.grpc.CallOptions;
@@ -30,6 +31,9 @@ import io.holdfast.v1.RenewRequest;
 import io.holdfast.v1.RenewResponse;
 import io.holdfast.v1.Terms;
 import io.holdfast.v1.Want;
+import io.holdfast.v1.WatchRequest;
+import io.holdfast.v1.WatchResponse;
+import io.holdfast.v1.WatchServiceGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -191,18 +195,21 @@ class CallMemoryTest {
     }
 
     @Test
-    void requests_that_never_arrive_stop_no_renewal_of_another_client() {
+    void calls_that_their_client_never_completes_stop_no_renewal_of_another_client() {
         var unused = door.locks().acquire(large("job"));
         LockServiceGrpc.LockServiceBlockingStub quiet = otherClient();
         List<ClientCall<?, ?>> open = new ArrayList<>();
-        for (int i = 0; i < 100; i++) {
+        for (int i = 0; i < 200; i++) {
             ClientCall<RenewRequest, RenewResponse> call =
                     door.channel.newCall(LockServiceGrpc.getRenewMethod(), CallOptions.DEFAULT);
             call.start(new ClientCall.Listener<>() {}, new Metadata());
+            if (i % 2 == 0) {
+                call.sendMessage(renewal("job"));
+            }
             open.add(call);
         }
         assertThat(listOrError()).as("a later call sends the earlier ones").isEqualTo("locks: 1");
-        assertThat(door.door.callBytes()).isGreaterThanOrEqualTo(MAX_BYTES / 2);
+        assertThat(door.door.callBytes()).isGreaterThanOrEqualTo(MAX_BYTES);
 
         assertThat(quiet.renew(renewal("job")).hasRenewed()).isTrue();
 
@@ -229,6 +236,36 @@ class CallMemoryTest {
 
         await().atMost(Duration.ofSeconds(60)).until(() -> door.store.commandCount() > before || ofOther.isDone());
         assertThat(door.store.commandCount()).isEqualTo(before + 1);
+    }
+
+    @Test
+    void the_request_of_a_watch_counts_until_the_watch_ends() {
+        WatchRequest padded = WatchRequest.newBuilder()
+                .setName("job")
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .mergeLengthDelimitedField(1_000, ByteString.copyFrom(new byte[100_000]))
+                        .build())
+                .build();
+        List<WatchResponse> responses = new CopyOnWriteArrayList<>();
+        ClientCall<WatchRequest, WatchResponse> watch =
+                door.channel.newCall(WatchServiceGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        watch.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(WatchResponse response) {
+                        responses.add(response);
+                    }
+                },
+                new Metadata());
+        watch.request(1);
+        watch.sendMessage(padded);
+        watch.halfClose();
+        await().atMost(Duration.ofSeconds(60)).until(() -> !responses.isEmpty());
+
+        assertThat(door.door.callBytes()).isGreaterThan(100_000);
+
+        watch.cancel("the client leaves", null);
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() == 0);
     }
 
     private static RenewRequest renewal(String name) {
