@@ -1,4 +1,5 @@
-// Ends the holds and waits of a process that exits or gets a signal.
+// Ends the waits of a process that exits or gets a signal. It frees a held lock only if the program has run out of
+// work: after any other end, threads of Node.js and child processes can continue, and no list of them is complete.
 import { constants } from "node:os";
 import { Worker } from "node:worker_threads";
 import type { Nodes } from "./nodes.js";
@@ -6,14 +7,18 @@ import { warn, type Request } from "./request.js";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const MAX_EXIT_MS = 15_000;
-const open = new Map<Request, { nodes: Nodes; end?: () => void }>();
+const open = new Map<Request, { nodes: Nodes; hold?: Hold }>();
+let isOutOfWork = false;
+
+interface Hold {
+  end(): void;
+  isInBlock(): boolean;
+}
 
 /** The program of the thread. It is a text, because a bundler would leave out a file and rewrite a function. */
 const ABANDON = `
 const { threadId, workerData } = require("node:worker_threads");
-const { clients, hasChild, done } = workerData;
-// Threads are numbered from 1. An earlier one, or a child process, can still do the work of a lock.
-const canWorkContinue = hasChild || threadId > 1;
+const { clients, done } = workerData;
 const post = (client, url, body) => new Promise((resolve, reject) => {
   const options = { ...client.tls, method: "POST", headers: client.headers, signal: AbortSignal.timeout(3000) };
   require(url.split(":")[0]).request(url, options, (answer) => {
@@ -30,7 +35,7 @@ async function call(client, path, body) {
 }
 async function abandonAll(client) {
   for (let it; (it = client.requests.pop()); ) {
-    if (it.isHeld && canWorkContinue) continue;
+    if (it.isHeld && threadId > 1) continue; // an earlier thread can work although nothing waits for it
     const answer = await call(client, it.path + "/give-up", { ...it.subject, tag: it.tag });
     if (!answer) return;
     if (answer.granted) await call(client, it.path + "/release", { ...it.subject, token: answer.granted.token });
@@ -45,7 +50,7 @@ Promise.allSettled(clients.flatMap((it) => Array.from({ length: 8 }, () => aband
 function abandonNow(): void {
   const all = [...open];
   // Later listeners of the exit must not see a released lock as held.
-  all.forEach(([, it]) => it.end?.());
+  all.forEach(([, it]) => it.hold?.end());
   open.clear();
   try {
     const clients = [...new Set(all.map(([, it]) => it.nodes))].map((nodes) => ({
@@ -54,11 +59,12 @@ function abandonNow(): void {
       tls: nodes.tls,
       requests: all
         .filter(([request, it]) => it.nodes === nodes && request.tag)
-        .map(([{ path, subject, tag }, it]) => ({ path, subject, tag, isHeld: it.end !== undefined })),
+        .filter(([, { hold }]) => !hold || (isOutOfWork && !hold.isInBlock()))
+        .map(([{ path, subject, tag }, { hold }]) => ({ path, subject, tag, isHeld: hold !== undefined })),
     }));
     const done = new Int32Array(new SharedArrayBuffer(4));
-    const hasChild = process.getActiveResourcesInfo().includes("ProcessWrap");
-    new Worker(ABANDON, { eval: true, execArgv: [], env: {}, workerData: { clients, hasChild, done } }).unref();
+    if (clients.every((it) => it.requests.length === 0)) return;
+    new Worker(ABANDON, { eval: true, execArgv: [], env: {}, workerData: { clients, done } }).unref();
     Atomics.wait(done, 0, 0, MAX_EXIT_MS);
   } catch (error) {
     warn(`The locks stay taken until their leases expire: ${String(error)}`);
@@ -82,16 +88,22 @@ function onSignal(signal: NodeJS.Signals): void {
   }
 }
 
+function onIdle(): void {
+  isOutOfWork = true;
+  setImmediate(() => (isOutOfWork = false)).unref(); // runs only if another listener has started new work
+}
+
 function listen(method: "prependListener" | "off"): void {
   const emitter: NodeJS.EventEmitter = process;
   // After the present listeners of the exit, because they can still rely on a lock.
   emitter[method === "off" ? "off" : "on"]("exit", abandonNow);
+  emitter[method]("beforeExit", onIdle);
   SIGNALS.forEach((signal) => emitter[method](signal, onSignal));
 }
 
-export function abandonAtExit(request: Request, nodes: Nodes, end?: () => void): void {
+export function abandonAtExit(request: Request, nodes: Nodes, hold?: Hold): void {
   if (open.size === 0) listen("prependListener");
-  open.set(request, { nodes, end });
+  open.set(request, { nodes, hold });
 }
 
 export function forget(request: Request): void {

@@ -40,7 +40,10 @@ export class Lease {
   ) {
     const granted = body.granted!;
     [this.token, this.#clusterId, this.#sent] = [granted.token, clusterId, sent];
-    abandonAtExit(request, leases.nodes, () => this.end("the program ends", false));
+    abandonAtExit(request, leases.nodes, {
+      end: () => this.end("the program ends", false),
+      isInBlock: () => this.#isInBlock,
+    });
     this.extend(
       sent,
       (granted.holds ?? [granted]).flatMap((it) => it.notice ?? []),
@@ -96,7 +99,7 @@ export class Lease {
     this.end(cause);
   }
 
-  /** Reports a loss. The end of the program still releases the lock, unless it has expired by then. */
+  /** Reports a loss. A normal end of the program can still release the lock, unless it has expired by then. */
   close(): void {
     this.end("the client was closed");
     setTimeout(() => this.#forget(), this.request.ttlMs).unref();

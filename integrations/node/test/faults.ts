@@ -27,30 +27,37 @@ async function scripted(answer: (request: IncomingMessage, body: string) => [num
 async function holder(code: string, endpoint = node(200, GRANT)): Promise<string> {
   const program = `import { connect } from "holdfast";
     const held = await connect("${await endpoint}", { timeoutMs: 60_000 }).lock("a", { ttlMs: 600_000 });
-    setTimeout(() => process.exit(1), 5000);
+    const limit = setTimeout(() => process.exit(1), 5000);
     ${code}`;
   const child = spawn(process.execPath, ["--input-type=module", "-e", program]);
   const [output, [exitCode, signal]] = await Promise.all([text(child.stdout), once(child, "exit")]);
   return `${output}${signal ?? exitCode}`;
 }
 
-test("a later listener of the exit sees that the lock is released", async () => {
+test("a later listener of the exit no longer sees the lock as held", async () => {
   assert.equal(await holder(`process.on("exit", () => console.log(String(held.isHeld))); process.exit()`), "false\n0");
 });
 
-test("the exit releases no lock while another thread or a child process can do its work", async () => {
+test("the exit releases a lock only if the program has run out of work", async () => {
   const releasesAfter = async (code: string) => {
     let releases = 0;
     const endpoint = scripted((request) => {
       releases += request.url!.endsWith("/release") ? 1 : 0;
       return [200, GRANT];
     });
-    await holder(`${code}; process.exit()`, endpoint);
+    await holder(`limit.unref(); ${code}`, endpoint);
     return releases;
   };
-  const thread = `new (await import("node:worker_threads")).Worker("setTimeout(() => {}, 9000)", { eval: true, execArgv: [] }).unref()`;
-  const child = `(await import("node:child_process")).spawn("cat")`;
-  assert.deepEqual(await Promise.all(["", thread, child].map(releasesAfter)), [1, 0, 0]);
+  const canStillWork = [
+    `process.exit()`,
+    `throw new Error("failed")`,
+    `process.emit("SIGTERM", "SIGTERM")`,
+    `process.once("beforeExit", () => setTimeout(process.exit, 20))`,
+    `held[Symbol.asyncDispose]`,
+    `new (await import("node:worker_threads")).Worker("setTimeout(() => {}, 9000)", { eval: true, execArgv: [] }).unref()`,
+  ];
+  assert.equal(await releasesAfter(""), 1);
+  for (const code of canStillWork) assert.equal(await releasesAfter(code), 0, code);
 });
 
 test("a process that survives its own signal does not continue without its lock", async () => {

@@ -40,8 +40,10 @@ class Faults(unittest.TestCase):
         self.addCleanup(server.shutdown)
         return f"127.0.0.1:{server.server_port}"
 
-    def test_the_exit_releases_no_lock_while_a_child_process_can_do_its_work(self):
-        for code, releases in (("", 1), ("child = subprocess.Popen('cat', stdin=subprocess.PIPE)", 0)):
+    def test_the_exit_releases_no_lock_whose_work_can_continue(self):
+        child = "child = subprocess.Popen('cat', stdin=subprocess.PIPE)"
+        greenlets = "import sys; sys.modules['greenlet'] = sys"
+        for code, releases in (("", 1), (child, 0), (greenlets, 0), ("held.__enter__()", 0)):
             paths = []
             node = self.node(lambda path, paths=paths: paths.append(path) or GRANT)
             program = f"import holdfast, subprocess; held = holdfast.connect('{node}', timeout=60).lock('a', ttl=600)"

@@ -82,7 +82,7 @@ class Process(Leases):
             lease.end("the client was closed")
         end = now() + self.timeout
         for lease in leases:
-            if has_work_ended and now() < min(end, lease.deadline):
+            if has_work_ended and not lease.is_in_block and now() < min(end, lease.deadline):
                 lease.free()
         for wait in waits:
             if now() < end:

@@ -228,8 +228,9 @@ def _has_children() -> bool:
 
 @atexit.register
 def _close_all() -> None:
-    # Any thread or child process that still runs can do the work of a lock.
+    # Any thread, greenlet or child process that still runs can do the work of a lock.
     others = [it for it in threading.enumerate() if it is not threading.current_thread()]
-    has_work_ended = all(it.name.startswith("holdfast-") for it in others) and not _has_children()
+    is_alone = all(it.name.startswith("holdfast-") for it in others) and "greenlet" not in sys.modules
+    has_work_ended = is_alone and not _has_children()
     for client in list(_clients):
         client._process().close(has_work_ended)

@@ -418,7 +418,8 @@ class ClientScenariosIT {
         for (Driver driver : all) {
             driver.signal("INT");
             assertThat(driver.awaitExit()).isEqualTo(130);
-            assertThat(wire.look(driver.own("interrupted"))).isEmpty();
+            // The threads of Node.js can continue the work after a signal.
+            assertThat(wire.look(driver.own("interrupted")).isPresent()).isEqualTo(driver.kind == Kind.NODE);
         }
         assertThat(waiters("busy")).isZero();
     }
