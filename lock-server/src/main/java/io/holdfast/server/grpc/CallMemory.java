@@ -23,6 +23,7 @@ import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.routing.PeerForwarder;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.WatchServiceGrpc;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -324,7 +325,12 @@ final class CallMemory implements ServerInterceptor {
 
         /** The check of permissions keeps it until the next one arrives. */
         private void keepLastRequest() {
-            setKeptBytes(2L * Math.max(0, lastRequestBytes - SMALL_REQUEST_BYTES));
+            // Streams of requests count in an account, and the number of watchers has a limit.
+            boolean isCountedElsewhere = type != MethodType.SERVER_STREAMING
+                    || WatchServiceGrpc.SERVICE_NAME.equals(
+                            getMethodDescriptor().getServiceName());
+            long ofLargeRequest = 2L * Math.max(0, lastRequestBytes - SMALL_REQUEST_BYTES);
+            setKeptBytes(ofLargeRequest + (isCountedElsewhere ? 0 : CALL_BYTES + SMALL_REQUEST_BYTES));
         }
 
         private void setIncompleteBytes(long bytes) {

@@ -92,6 +92,9 @@ public final class GrpcDoor {
      */
     private static final int MAX_FORWARDED_BYTES = 4 << 20;
 
+    /** The requests of gRPC's services for health and reflection contain only a name. */
+    private static final int MAX_STANDARD_BYTES = 4 << 10;
+
     private static final int MAX_HEADER_BYTES = 16 << 10;
 
     /** Room for the largest responses, also if the limit for calls is small. */
@@ -205,9 +208,13 @@ public final class GrpcDoor {
                 .permitKeepAliveTime(1, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 // A client that opens and cancels calls in a loop costs the server more than itself (CVE-2023-44487).
-                .maxRstFramesPerWindow(ForwardConnections.MAX_CANCELS, ForwardConnections.CANCEL_WINDOW_SECONDS)
-                .addService(health.getHealthService())
-                .addService(guard.apply(ProtoReflectionServiceV1.newInstance().bindService()));
+                .maxRstFramesPerWindow(ForwardConnections.MAX_CANCELS, ForwardConnections.CANCEL_WINDOW_SECONDS);
+        // Health checks need no permission, but their memory counts like that of all calls.
+        builder.addService(StrictRequests.forServer(ServerInterceptors.intercept(
+                StrictRequests.parse(health.getHealthService().bindService(), MAX_STANDARD_BYTES, onTooLarge),
+                callMemory)));
+        builder.addService(StrictRequests.forServer(guard.apply(StrictRequests.parse(
+                ProtoReflectionServiceV1.newInstance().bindService(), MAX_STANDARD_BYTES, onTooLarge))));
         secured.forEach(service -> builder.addService(StrictRequests.forServer(service)));
         builder.addService(StrictRequests.forServer(
                 guard.apply(StrictRequests.parse(callStreams.service(), MAX_TRANSPORT_BYTES, onTooLarge))));

@@ -14,6 +14,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
@@ -266,6 +268,20 @@ class CallMemoryTest {
 
         watch.cancel("the client leaves", null);
         await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() == 0);
+    }
+
+    @Test
+    void health_checks_count_too_and_are_small() {
+        HealthCheckRequest large =
+                HealthCheckRequest.newBuilder().setService("x".repeat(5_000)).build();
+        assertThatThrownBy(() -> HealthGrpc.newBlockingStub(door.channel).check(large))
+                .hasMessageContaining("4096");
+
+        var unused = HealthGrpc.newBlockingStub(door.channel)
+                .watch(HealthCheckRequest.getDefaultInstance())
+                .next();
+
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() > 2_000);
     }
 
     private static RenewRequest renewal(String name) {
