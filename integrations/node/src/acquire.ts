@@ -111,9 +111,9 @@ export class Acquire {
       // A cancellation or an unknown outcome can have left the request in the queue, or even granted it.
       const isUnknown = this.#cancelled.signal.aborted || !(error instanceof HoldfastError) || error.mayHaveHappened;
       if (isUnknown || this.#isQueued) await abandon(this.nodes, this.request);
-      forget(this.request);
       throw error;
     } finally {
+      forget(this.request);
       signal?.removeEventListener("abort", cancel);
       queue.splice(queue.indexOf(this), 1);
       queue.slice(0, MAX_WAITS_PER_LOCK).forEach((it) => it.#turn.abort());

@@ -2,7 +2,6 @@
 import { setMaxListeners } from "node:events";
 import { Acquire, Waits, checkOptions, type LockOptions } from "./acquire.js";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, finished, millis } from "./errors.js";
-import { forget } from "./exit.js";
 import { Held } from "./held.js";
 import { Lease, Leases } from "./leases.js";
 import { Nodes, type Answer, type Body, type Settings } from "./nodes.js";
@@ -105,10 +104,7 @@ export class Client implements AsyncDisposable {
   async lease(name: string, options: { ttlMs: number; value?: string; label?: string }): Promise<bigint | null> {
     checkKeys("option", options, ["ttlMs", "value", "label"]);
     millis("ttlMs", options.ttlMs, 100, 86_400_000);
-    const keep = (acquire: Acquire, grant: Answer) => {
-      forget(acquire.request);
-      return BigInt(grant.body.granted!.token);
-    };
+    const keep = (_: Acquire, grant: Answer) => BigInt(grant.body.granted!.token);
     return orNull(this.#acquire([name], { ...options, waitMs: 0 }, keep));
   }
 
@@ -153,12 +149,12 @@ export class Client implements AsyncDisposable {
 
   /**
    * Ends all waits, and reports all locks as lost. It frees no lock, because work can still rely on it. The end of its
-   * block, `release` or the end of the program does that, or it expires.
+   * block or `release` does that, or it expires.
    */
   async close(): Promise<void> {
     this.#closed.abort(new HoldfastError("the client is closed", "CANCELLED"));
     this.#calls.forEach((_, acquire) => acquire.cancel(this.#closed.signal.reason));
-    this.#leases.open.forEach((it) => it.close());
+    this.#leases.open.forEach((it) => it.lose("the client was closed"));
     await Promise.allSettled(this.#calls.values());
     this.#nodes.route.close();
   }

@@ -1,5 +1,5 @@
-// Ends the waits of a process that exits or gets a signal. It frees a held lock only if the program has run out of
-// work: after any other end, threads of Node.js and child processes can continue, and no list of them is complete.
+// Ends the waits of a process that exits or gets a signal. It never frees a held lock: threads of Node.js and child
+// processes can continue its work, and no list of them is complete.
 import { constants } from "node:os";
 import { Worker } from "node:worker_threads";
 import type { Nodes } from "./nodes.js";
@@ -7,18 +7,11 @@ import { warn, type Request } from "./request.js";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const MAX_EXIT_MS = 15_000;
-const open = new Map<Request, { nodes: Nodes; hold?: Hold }>();
-let isOutOfWork = false;
-
-interface Hold {
-  end(): void;
-  isInBlock(): boolean;
-}
+const open = new Map<Request, Nodes>();
 
 /** The program of the thread. It is a text, because a bundler would leave out a file and rewrite a function. */
 const ABANDON = `
-const { threadId, workerData } = require("node:worker_threads");
-const { clients, done } = workerData;
+const { clients, done } = require("node:worker_threads").workerData;
 const post = (client, url, body) => new Promise((resolve, reject) => {
   const options = { ...client.tls, method: "POST", headers: client.headers, signal: AbortSignal.timeout(3000) };
   require(url.split(":")[0]).request(url, options, (answer) => {
@@ -35,7 +28,6 @@ async function call(client, path, body) {
 }
 async function abandonAll(client) {
   for (let it; (it = client.requests.pop()); ) {
-    if (it.isHeld && threadId > 1) continue; // an earlier thread can work although nothing waits for it
     const answer = await call(client, it.path + "/give-up", { ...it.subject, tag: it.tag });
     if (!answer) return;
     if (answer.granted) await call(client, it.path + "/release", { ...it.subject, token: answer.granted.token });
@@ -46,32 +38,26 @@ Promise.allSettled(clients.flatMap((it) => Array.from({ length: 8 }, () => aband
   Atomics.notify(done, 0);
 });`;
 
-/** Another thread sends the requests. This one is blocked meanwhile, so its work does not continue without a lock. */
+/** Another thread sends the requests. This one is blocked meanwhile, so it takes no grant that is being returned. */
 function abandonNow(): void {
   const all = [...open];
-  // Later listeners of the exit must not see a released lock as held.
-  all.forEach(([, it]) => it.hold?.end());
   open.clear();
   try {
-    const clients = [...new Set(all.map(([, it]) => it.nodes))].map((nodes) => ({
+    const clients = [...new Set(all.map(([, nodes]) => nodes))].map((nodes) => ({
       apis: nodes.urls.map((_, i) => nodes.apiOf(nodes.route.node + i)),
       headers: nodes.headers(),
       tls: nodes.tls,
-      requests: all
-        .filter(([request, it]) => it.nodes === nodes && request.tag)
-        .filter(([, { hold }]) => !hold || (isOutOfWork && !hold.isInBlock()))
-        .map(([{ path, subject, tag }, { hold }]) => ({ path, subject, tag, isHeld: hold !== undefined })),
+      requests: all.filter(([request, it]) => it === nodes && request.tag).map(([request]) => request),
     }));
     const done = new Int32Array(new SharedArrayBuffer(4));
-    if (clients.every((it) => it.requests.length === 0)) return;
     new Worker(ABANDON, { eval: true, execArgv: [], env: {}, workerData: { clients, done } }).unref();
     Atomics.wait(done, 0, 0, MAX_EXIT_MS);
   } catch (error) {
-    warn(`The locks stay taken until their leases expire: ${String(error)}`);
+    warn(`The waiting requests stay in their queues until they expire: ${String(error)}`);
   }
 }
 
-/** A program that handles the signal itself keeps running, and so keeps its locks. */
+/** A program that handles the signal itself keeps running, and so keeps its places in the queues. */
 function onSignal(signal: NodeJS.Signals): void {
   // Other libraries also end the process only if they have the only listener, so they must not see this one.
   process.off(signal, onSignal);
@@ -88,22 +74,15 @@ function onSignal(signal: NodeJS.Signals): void {
   }
 }
 
-function onIdle(): void {
-  isOutOfWork = true;
-  setImmediate(() => (isOutOfWork = false)).unref(); // runs only if another listener has started new work
-}
-
 function listen(method: "prependListener" | "off"): void {
   const emitter: NodeJS.EventEmitter = process;
-  // After the present listeners of the exit, because they can still rely on a lock.
-  emitter[method === "off" ? "off" : "on"]("exit", abandonNow);
-  emitter[method]("beforeExit", onIdle);
+  emitter[method]("exit", abandonNow);
   SIGNALS.forEach((signal) => emitter[method](signal, onSignal));
 }
 
-export function abandonAtExit(request: Request, nodes: Nodes, hold?: Hold): void {
+export function abandonAtExit(request: Request, nodes: Nodes): void {
   if (open.size === 0) listen("prependListener");
-  open.set(request, { nodes, hold });
+  open.set(request, nodes);
 }
 
 export function forget(request: Request): void {

@@ -2,7 +2,6 @@
 import { uptime } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LockLost, Unavailable, UsageError } from "./errors.js";
-import { abandonAtExit, forget } from "./exit.js";
 import { MAX_ATTEMPT_MS, type Answer, type Nodes, type Route, type WireNotice } from "./nodes.js";
 import { release, warn, type Request } from "./request.js";
 
@@ -40,10 +39,6 @@ export class Lease {
   ) {
     const granted = body.granted!;
     [this.token, this.#clusterId, this.#sent] = [granted.token, clusterId, sent];
-    abandonAtExit(request, leases.nodes, {
-      end: () => this.end("the program ends", false),
-      isInBlock: () => this.#isInBlock,
-    });
     this.extend(
       sent,
       (granted.holds ?? [granted]).flatMap((it) => it.notice ?? []),
@@ -93,16 +88,10 @@ export class Lease {
     return !this.ended.signal.aborted;
   }
 
+  /** Reports a loss. The program does not have to call `release` afterwards. */
   lose(cause: string): void {
-    // A lost lock needs no release at the exit, and the program does not have to call `release`.
-    if (!this.ended.signal.aborted) this.#forget();
+    this.leases.open.delete(this);
     this.end(cause);
-  }
-
-  /** Reports a loss. A normal end of the program can still release the lock, unless it has expired by then. */
-  close(): void {
-    this.end("the client was closed");
-    setTimeout(() => this.#forget(), this.request.ttlMs).unref();
   }
 
   /** Stops the renewal and tells the program, unless this has happened before. */
@@ -132,14 +121,10 @@ export class Lease {
     const wasHeld = this.isLive();
     this.#isInBlock = false;
     this.end("it was released", false);
-    const wasKnown = await release(this.leases.nodes, this.request, this.token).finally(() => this.#forget());
+    this.leases.open.delete(this);
+    const wasKnown = await release(this.leases.nodes, this.request, this.token);
     if (!wasHeld) throw this.ended.signal.reason;
     if (!wasKnown) throw this.#error("another client has ended it");
-  }
-
-  #forget(): void {
-    forget(this.request);
-    this.leases.open.delete(this);
   }
 
   #error(cause: string): LockLost {

@@ -23,44 +23,36 @@ async function scripted(answer: (request: IncomingMessage, body: string) => [num
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** Runs code in a process that holds a lock. Returns its output, and its signal or exit code. */
+/** Runs code in a process that holds one lock and asks for another. Returns its output, and its signal or exit code. */
 async function holder(code: string, endpoint = node(200, GRANT)): Promise<string> {
   const program = `import { connect } from "holdfast";
-    const held = await connect("${await endpoint}", { timeoutMs: 60_000 }).lock("a", { ttlMs: 600_000 });
-    const limit = setTimeout(() => process.exit(1), 5000);
+    const locks = connect("${await endpoint}", { timeoutMs: 60_000 });
+    await locks.lock("a", { ttlMs: 600_000 });
+    locks.lock("b", { ttlMs: 600_000 });
+    setTimeout(() => process.exit(1), 30_000);
     ${code}`;
   const child = spawn(process.execPath, ["--input-type=module", "-e", program]);
   const [output, [exitCode, signal]] = await Promise.all([text(child.stdout), once(child, "exit")]);
   return `${output}${signal ?? exitCode}`;
 }
 
-test("a later listener of the exit no longer sees the lock as held", async () => {
-  assert.equal(await holder(`process.on("exit", () => console.log(String(held.isHeld))); process.exit()`), "false\n0");
-});
-
-test("the exit releases a lock only if the program has run out of work", async () => {
-  const releasesAfter = async (code: string) => {
-    let releases = 0;
-    const endpoint = scripted((request) => {
-      releases += request.url!.endsWith("/release") ? 1 : 0;
-      return [200, GRANT];
+test("no end of the program frees a held lock, and each leaves the queues", async () => {
+  for (const code of ["process.exit()", `throw new Error("failed")`, `process.emit("SIGTERM", "SIGTERM")`]) {
+    const calls: string[] = [];
+    const endpoint = scripted((request, body) => {
+      const [action, { name }] = [request.url!.split("/").pop(), JSON.parse(body || "{}") as { name?: string }];
+      calls.push(`${action} ${name}`);
+      return [200, name === "b" ? { header: {}, queued: {} } : GRANT];
     });
-    await holder(`limit.unref(); ${code}`, endpoint);
-    return releases;
-  };
-  const canStillWork = [
-    `process.exit()`,
-    `throw new Error("failed")`,
-    `process.emit("SIGTERM", "SIGTERM")`,
-    `process.once("beforeExit", () => setTimeout(process.exit, 20))`,
-    `held[Symbol.asyncDispose]`,
-    `new (await import("node:worker_threads")).Worker("setTimeout(() => {}, 9000)", { eval: true, execArgv: [] }).unref()`,
-  ];
-  assert.equal(await releasesAfter(""), 1);
-  for (const code of canStillWork) assert.equal(await releasesAfter(code), 0, code);
+    await holder(`await fetch("http://${await endpoint}/asked").then((it) => it.text()); ${code}`, endpoint);
+    assert.deepEqual(
+      calls.filter((it) => /^(give-up|release)/.test(it)),
+      ["give-up b"],
+    );
+  }
 });
 
-test("a process that survives its own signal does not continue without its lock", async () => {
+test("a process that survives its own signal does not continue without its place in the queue", async () => {
   assert.equal(await holder(`process.kill = () => true; process.emit("SIGTERM", "SIGTERM")`), "143");
 });
 

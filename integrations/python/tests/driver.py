@@ -140,7 +140,7 @@ class Threads:
         if os.fork() == 0:
             assert held[name].lost.wait() and not held[name].is_held
             held[name].__exit__(None)
-            self.locks.lock(name + "/child", ttl=600)
+            self.locks.lock(name + "/child", ttl=600).release()
             sys.exit(7)
         return os.waitstatus_to_exitcode(os.wait()[1])
 

@@ -40,15 +40,15 @@ class Faults(unittest.TestCase):
         self.addCleanup(server.shutdown)
         return f"127.0.0.1:{server.server_port}"
 
-    def test_the_exit_releases_no_lock_whose_work_can_continue(self):
-        child = "child = subprocess.Popen('cat', stdin=subprocess.PIPE)"
-        greenlets = "import sys; sys.modules['greenlet'] = sys"
-        for code, releases in (("", 1), (child, 0), (greenlets, 0), ("held.__enter__()", 0)):
+    def test_the_end_of_the_program_neither_frees_a_held_lock_nor_reports_a_loss(self):
+        in_generator = "exec('def work():\\n with held: yield'); suspended = work(); next(suspended)"
+        for code, releases in (("held.release()", 1), ("", 0), (in_generator, 0)):
             paths = []
             node = self.node(lambda path, paths=paths: paths.append(path) or GRANT)
-            program = f"import holdfast, subprocess; held = holdfast.connect('{node}', timeout=60).lock('a', ttl=600)"
-            subprocess.run([sys.executable, "-B", "-c", f"{program}; {code}"], check=True, capture_output=True)
-            self.assertEqual(sum("release" in it for it in paths), releases, code)
+            program = f"import holdfast, os; held = holdfast.connect('{node}', timeout=60).lock('a', ttl=600)"
+            program += f"; held.on_lost(lambda _: os._exit(7)); {code}"
+            run = subprocess.run([sys.executable, "-B", "-c", program], check=True, capture_output=True)
+            self.assertEqual((sum("release" in it for it in paths), run.stderr), (releases, b""), code)
 
     def test_a_cancellation_after_the_grant_ends_the_renewals_although_its_request_fails(self):
         node = self.node(lambda path: (403, {"reason": "ACCESS_DENIED"}) if "give-up" in path else GRANT)

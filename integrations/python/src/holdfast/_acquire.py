@@ -70,20 +70,17 @@ class Process(Leases):
         self.queues: dict[str, list[Acquire]] = {}
         self.open_waits = threading.Semaphore(MAX_OPEN_WAITS)
 
-    def close(self, has_work_ended: bool = False) -> None:
+    def close(self, ends_holds: bool = True) -> None:
         """Ends all waits and holds. A lock stays taken for its work, until that releases it or the lease expires."""
         with self.lock:
             self.is_closed = True
             waits = [it for queue in self.queues.values() for it in queue if not it.lease]
-            leases = list(self.open)
+            leases = list(self.open) if ends_holds else []
         for wait in waits:
             wait.interrupt()
         for lease in leases:
             lease.end("the client was closed")
         end = now() + self.timeout
-        for lease in leases:
-            if has_work_ended and not lease.is_in_block and now() < min(end, lease.deadline):
-                lease.free()
         for wait in waits:
             if now() < end:
                 self.abandon(wait.request)

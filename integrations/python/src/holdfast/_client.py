@@ -5,8 +5,6 @@ from __future__ import annotations
 import atexit
 import os
 import ssl
-import sys
-import threading
 import weakref
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, NamedTuple, TypedDict
@@ -182,7 +180,7 @@ class Client:
         return self._nodes.call(self._process().route, f"{path}?{urlencode(query)}", None, self._timeout).body
 
     def close(self) -> None:
-        """Ends all waits, and reports all locks as lost. The end of the program does this too.
+        """Ends all waits, and reports all locks as lost.
 
         It frees no lock, because work can still rely on it. The end of its block or `release` does that, or it expires.
         """
@@ -216,21 +214,8 @@ def _leader(answer: Json) -> Leader | None:
     return Leader(info.holders[0].value, info.holders[0].token) if info and info.holders else None
 
 
-def _has_children() -> bool:
-    if not hasattr(os, "waitid"):
-        return "multiprocessing" in sys.modules and bool(sys.modules["multiprocessing"].active_children())
-    try:
-        os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
-    except ChildProcessError:
-        return False
-    return True
-
-
 @atexit.register
-def _close_all() -> None:
-    # Any thread, greenlet or child process that still runs can do the work of a lock.
-    others = [it for it in threading.enumerate() if it is not threading.current_thread()]
-    is_alone = all(it.name.startswith("holdfast-") for it in others) and "greenlet" not in sys.modules
-    has_work_ended = is_alone and not _has_children()
+def _leave_queues() -> None:
+    """Frees no held lock: threads and child processes can continue its work, and no list of them is complete."""
     for client in list(_clients):
-        client._process().close(has_work_ended)
+        client._process().close(ends_holds=False)

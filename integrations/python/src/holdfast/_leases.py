@@ -6,6 +6,7 @@ import base64
 import logging
 import math
 import os
+import sys
 import threading
 import time
 from collections.abc import Callable
@@ -154,7 +155,8 @@ class Lease:
 
     def begin_release(self) -> Callable[[], None]:
         """Ends the hold in this process. Returns the step that tells the cluster and raises `LockLost` after a loss."""
-        if self._leases.route.is_inherited:
+        # The end of the interpreter also closes the blocks of suspended generators, whose work has not ended.
+        if self._leases.route.is_inherited or sys.is_finalizing():
             return lambda: None
         with self._leases.lock:
             if self._is_released:
@@ -163,18 +165,14 @@ class Lease:
         was_held = self.is_live() and self.end(_RELEASED)
 
         def finish() -> None:
-            was_known = self.free()
+            was_known = self._leases.release(self.request, self.token)
+            self._leases.open.discard(self)
             if not was_held:
                 raise self.error()
             if not was_known:
                 raise LockLost(f"{self.request.title} is no longer held: another client has ended it", "LOST")
 
         return finish
-
-    def free(self) -> bool:
-        was_known = self._leases.release(self.request, self.token)
-        self._leases.open.discard(self)
-        return was_known
 
     def check_worker(self) -> None:
         """Lets the lease expire if nobody can release it. The worker can have passed its work on, so it stays taken."""
@@ -191,7 +189,7 @@ class Leases:
     """The leases of one client in one process."""
 
     def __init__(self, client: object, nodes: Nodes, timeout: float) -> None:
-        self._client = client  # stays alive while it has locks, so that the end of the program releases them
+        self._client = client  # stays alive while it has locks
         self.nodes, self.timeout, self.route = nodes, timeout, Route()
         self.lock = threading.RLock()
         """Guards short steps only. Under gevent it can be a native lock, so its holder must never wait."""

@@ -418,14 +418,13 @@ class ClientScenariosIT {
         for (Driver driver : all) {
             driver.signal("INT");
             assertThat(driver.awaitExit()).isEqualTo(130);
-            // The threads of Node.js can continue the work after a signal.
-            assertThat(wire.look(driver.own("interrupted")).isPresent()).isEqualTo(driver.kind == Kind.NODE);
+            assertThat(wire.look(driver.own("interrupted"))).isPresent();
         }
         assertThat(waiters("busy")).isZero();
     }
 
     @Test
-    void an_error_and_the_end_of_the_program_release_the_lock() throws Exception {
+    void an_error_in_a_block_releases_the_lock_but_the_end_of_the_program_does_not() throws Exception {
         List<Driver> all = httpClients();
 
         all(all, "fail failed", "failed: .*");
@@ -435,7 +434,7 @@ class ClientScenariosIT {
         for (Driver driver : all) {
             driver.endInput();
             assertThat(driver.awaitExit()).isZero();
-            assertThat(wire.look(driver.own("forgotten"))).isEmpty();
+            assertThat(wire.look(driver.own("forgotten"))).isPresent();
         }
     }
 
