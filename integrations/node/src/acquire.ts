@@ -99,7 +99,7 @@ export class Acquire {
     const queue = this.waits.queues.get(this.request.title) ?? [];
     this.waits.queues.set(this.request.title, queue);
     if (queue.push(this) <= MAX_WAITS_PER_LOCK) this.#turn.abort();
-    abandonAtExit(this.request, this.nodes);
+    abandonAtExit(this.request, this.nodes, () => this.cancel(new HoldfastError("the program ends", "CANCELLED")));
     try {
       while (this.#leftMs && !this.#turn.signal.aborted) await pause(Math.min(this.#leftMs, 60_000), this.#turn.signal);
       for (;;) {

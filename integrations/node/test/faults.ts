@@ -28,7 +28,7 @@ async function holder(code: string, endpoint = node(200, GRANT)): Promise<string
   const program = `import { connect } from "holdfast";
     const locks = connect("${await endpoint}", { timeoutMs: 60_000 });
     await locks.lock("a", { ttlMs: 600_000 });
-    locks.lock("b", { ttlMs: 600_000 });
+    const second = locks.lock("b", { ttlMs: 600_000 });
     setTimeout(() => process.exit(1), 30_000);
     ${code}`;
   const child = spawn(process.execPath, ["--input-type=module", "-e", program]);
@@ -50,6 +50,16 @@ test("no end of the program frees a held lock, and each leaves the queues", asyn
       ["give-up b"],
     );
   }
+});
+
+test("a program that continues after its exit event gets no grant that was returned", async () => {
+  const code = `second.then(() => console.log("granted"), (it) => console.log(it.reason)).then(() => process.exit(0));
+    process.emit("exit", 0)`;
+  assert.equal(await holder(code), "CANCELLED\n0");
+});
+
+test("the listener of a signal stays after the grant, because Node.js would drop a pending signal with it", async () => {
+  assert.equal(await holder(`await second; console.log(String(process.listenerCount("SIGTERM"))); process.exit()`), "1\n0");
 });
 
 test("a process that survives its own signal does not continue without its place in the queue", async () => {

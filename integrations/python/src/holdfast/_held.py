@@ -74,7 +74,7 @@ class HeldState:
     def __del__(self) -> None:
         # The work can continue without this object, so its end must not release the lock.
         if not self._lease.is_in_block and self._lease.is_renewed() and not sys.is_finalizing():
-            problem = f"{self.name} stays locked until the program ends, because its grant was dropped"
+            problem = f"{self.name} is renewed until the program ends, because its grant was dropped"
             warnings.warn(f"{problem}; keep the result, and write `with held:`", RuntimeWarning, stacklevel=2)
 
     def __repr__(self) -> str:

@@ -155,8 +155,7 @@ class Lease:
 
     def begin_release(self) -> Callable[[], None]:
         """Ends the hold in this process. Returns the step that tells the cluster and raises `LockLost` after a loss."""
-        # The end of the interpreter also closes the blocks of suspended generators, whose work has not ended.
-        if self._leases.route.is_inherited or sys.is_finalizing():
+        if self._leases.route.is_inherited:
             return lambda: None
         with self._leases.lock:
             if self._is_released:
@@ -165,7 +164,8 @@ class Lease:
         was_held = self.is_live() and self.end(_RELEASED)
 
         def finish() -> None:
-            was_known = self._leases.release(self.request, self.token)
+            # The end of the interpreter also closes the blocks of suspended generators, whose work has not ended.
+            was_known = sys.is_finalizing() or self._leases.release(self.request, self.token)
             self._leases.open.discard(self)
             if not was_held:
                 raise self.error()
