@@ -1,9 +1,12 @@
 package io.holdfast.server.grpc;
 
+import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
@@ -21,9 +24,9 @@ import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.routing.PeerForwarder;
-import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.WatchServiceGrpc;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,14 +38,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the memory of all calls under way on this node (invariant I8). Thread safe.
  *
- * <p>Whatever a client can leave unfinished counts for its connection, where it cannot keep others out: a request until
- * the client has ended its side of the call, the last request of a stream, and a response until it has left.
- *
- * <p>A call that the node finishes by itself counts in a shared account. Calls that keep or return a lock have one of
- * their own, so that holders keep their leases under overload. Its second half is for connections that use little of
- * it. Streams of requests have a third account. If the ordinary one is full, a reserve serves small calls of
- * connections that have few, and calls that another node has already admitted. Forwarded commands of doors have a
+ * <p>Only a unary call that the node is executing counts in a shared account, because the node finishes it by itself.
+ * Calls that keep or return a lock have an account of their own, so that holders keep their leases under overload. Its
+ * second half is for connections that use little of it. If the ordinary account is full, a reserve serves small calls
+ * of connections that have few, also if a follower forwards them. Forwarded commands of doors have a
  * second reserve.
+ *
+ * <p>Everything else lasts as long as the client likes, so it counts for its connection, where it cannot keep others
+ * out: large headers, a call before and after its execution, each stream, and a response until it has left.
  */
 final class CallMemory implements ServerInterceptor {
     /** The objects of gRPC, the router and the proposer for one call. */
@@ -54,11 +57,22 @@ final class CallMemory implements ServerInterceptor {
     /** A connection can use the reserve while its calls have less than this fraction of the ordinary account. */
     private static final int MODEST_DIVISOR = 2_048;
 
+    /** The factor for a request that is only kept. */
+    private static final int KEPT_FACTOR = 2;
+
+    private static final int ITEM_BYTES = 64;
+
+    /** The items of a smaller request are not counted, to save time. */
+    private static final int FEW_ITEMS_BYTES = 256;
+
     /** A larger call is not modest, whatever else its connection does. */
     private static final int MODEST_CALL_BYTES = 32 << 10;
 
-    /** This much of the request of a stream belongs to the fixed cost of the stream or watcher. */
-    private static final int SMALL_REQUEST_BYTES = 1 << 10;
+    /** This much of the headers, and of a request that is only kept, belongs to the fixed cost of a call or watcher. */
+    private static final int SMALL_BYTES = 1 << 10;
+
+    /** The arrays for the name or the value of a header. */
+    private static final int HEADER_PART_BYTES = 24;
 
     /** A connection can use the second half of the account for renewals while it has less than this fraction of it. */
     private static final int MODEST_KEEPING_DIVISOR = 64;
@@ -67,7 +81,6 @@ final class CallMemory implements ServerInterceptor {
 
     private final Account ordinary;
     private final Account keeping;
-    private final Account streams;
     private final Account reserve;
     private final Account doorReserve;
     private final Predicate<Metadata> isForwarded;
@@ -80,8 +93,7 @@ final class CallMemory implements ServerInterceptor {
     }
 
     /**
-     * Creates accounts of this size for ordinary calls and for streams, and of half as much for calls that keep or
-     * return a lock.
+     * Creates an account of this size for ordinary calls, and of half as much for calls that keep or return a lock.
      *
      * @param isForwarded tells whether a call comes from another node
      */
@@ -89,7 +101,6 @@ final class CallMemory implements ServerInterceptor {
         this.isForwarded = isForwarded;
         ordinary = new Account(maxBytes, new AtomicLong());
         keeping = new Account(maxBytes / 2, new AtomicLong());
-        streams = new Account(maxBytes, new AtomicLong());
         reserve = new Account(maxBytes / 8, new AtomicLong());
         doorReserve = new Account(maxBytes / 8, new AtomicLong());
     }
@@ -98,7 +109,6 @@ final class CallMemory implements ServerInterceptor {
     long usedBytes() {
         return ordinary.used().get()
                 + keeping.used().get()
-                + streams.used().get()
                 + reserve.used().get()
                 + doorReserve.used().get();
     }
@@ -108,7 +118,11 @@ final class CallMemory implements ServerInterceptor {
         return new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-                return new IncompleteRequest();
+                long bytes = 0;
+                for (byte[] part : InternalMetadata.serialize(headers)) {
+                    bytes += HEADER_PART_BYTES + part.length;
+                }
+                return new IncompleteRequest(Math.max(0, bytes - SMALL_BYTES));
             }
         };
     }
@@ -117,6 +131,11 @@ final class CallMemory implements ServerInterceptor {
     private static final class IncompleteRequest extends ServerStreamTracer {
         // The first call in the context is that of the stream. Calls on a stream of calls come later.
         final AtomicReference<@Nullable CountedCall<?, ?>> call = new AtomicReference<>();
+        final long ofLargeHeaders;
+
+        IncompleteRequest(long ofLargeHeaders) {
+            this.ofLargeHeaders = ofLargeHeaders;
+        }
 
         @Override
         public Context filterContext(Context context) {
@@ -141,15 +160,15 @@ final class CallMemory implements ServerInterceptor {
             return new ServerCall.Listener<>() {};
         }
         IncompleteRequest incomplete = INCOMPLETE.get();
-        if (incomplete != null) {
-            incomplete.call.compareAndSet(null, counted);
-        }
-        ServerCall.Listener<Q> handler = next.startCall(counted, headers);
-        counted.started();
+        long ofHeaders =
+                incomplete != null && incomplete.call.compareAndSet(null, counted) ? incomplete.ofLargeHeaders : 0;
+        Context context = Context.current().withValue(ClientConnectionMemory.CLIENT_USES_MUCH, counted::usesMuch);
+        ServerCall.Listener<Q> handler = Contexts.interceptCall(context, counted, headers, next);
+        counted.started(ofHeaders);
         return new SimpleForwardingServerCallListener<>(handler) {
             @Override
             public void onMessage(Q request) {
-                if (counted.received(((MessageLite) request).getSerializedSize())) {
+                if (counted.received(memoryOf((Message) request))) {
                     super.onMessage(request);
                 }
             }
@@ -185,6 +204,22 @@ final class CallMemory implements ServerInterceptor {
         };
     }
 
+    /** {@return the size by which a request counts} An item of a list needs far more than its encoding. */
+    private static long memoryOf(Message request) {
+        int bytes = request.getSerializedSize();
+        return bytes <= FEW_ITEMS_BYTES ? bytes : bytes + itemsOf(request) * ITEM_BYTES / KEPT_FACTOR;
+    }
+
+    private static long itemsOf(Message message) {
+        long items = 0;
+        for (Object value : message.getAllFields().values()) {
+            for (Object item : value instanceof List<?> list ? list : List.of(value)) {
+                items += item instanceof Message nested ? 1 + itemsOf(nested) : value instanceof List ? 1 : 0;
+            }
+        }
+        return items;
+    }
+
     private Account usualAccountOf(MethodDescriptor<?, ?> method) {
         return byMethod.computeIfAbsent(
                 method.getFullMethodName(),
@@ -197,22 +232,21 @@ final class CallMemory implements ServerInterceptor {
     private final class CountedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final MethodType type;
         private final Metadata headers;
-        private final boolean carriesCalls;
         private final ClientConnectionMemory connection;
         volatile boolean isRefused;
 
-        // What counts in shared accounts. That of a unary call is final when the call is complete.
+        // What counts in a shared account, while a unary call is executed.
         private Account account;
-        private long callBytes;
-        private long ofRequest;
+        private long ofExecution;
 
         // What counts for the connection.
+        private long ofHeaders;
         private long ofIncompleteRequest;
-        private long ofKeptRequest;
+        private long ofKeptCall;
         private @Nullable Counted<?> response;
         private long ofStreamedResponses;
 
-        private int lastRequestBytes;
+        private long lastRequestBytes;
         private boolean isCounting;
         private boolean isClosed;
         private boolean hasEnded;
@@ -222,9 +256,10 @@ final class CallMemory implements ServerInterceptor {
             this.headers = headers;
             this.connection = ClientConnectionMemory.of(call.getAttributes());
             this.type = call.getMethodDescriptor().getType();
-            this.carriesCalls = CallServiceGrpc.SERVICE_NAME.equals(
-                    call.getMethodDescriptor().getServiceName());
             this.account = accountFor(0);
+            if (!type.clientSendsOneMessage()) {
+                call.setOnReadyThreshold(SMALL_BYTES); // responses count only while the stream is not ready
+            }
         }
 
         private Account accountFor(long bytes) {
@@ -238,39 +273,32 @@ final class CallMemory implements ServerInterceptor {
             }
             boolean isModest = bytes <= MODEST_CALL_BYTES
                     && connection.requestBytes().get() < ordinary.maxBytes() / MODEST_DIVISOR;
-            return usual.equals(ordinary) && (isModest || isForwarded.test(headers)) ? reserve : usual;
+            boolean getsReserve = isForwarded.test(headers) ? isModestAtFollower() : isModest;
+            return usual.equals(ordinary) && getsReserve ? reserve : usual;
         }
 
-        private Account accountOfCall() {
-            return type == MethodType.UNARY ? account : streams;
+        boolean usesMuch() {
+            return connection.usesMuch(usualAccountOf(getMethodDescriptor()).equals(ordinary));
+        }
+
+        /** The connection of a follower carries the calls of many clients, so the follower judges each. */
+        private boolean isModestAtFollower() {
+            return isForwarded.test(headers) && !headers.containsKey(ClientConnectionMemory.USES_MUCH);
         }
 
         /** {@return whether its account is full already, so that its request need not be read} */
         synchronized boolean isUnlikelyToFit() {
-            return accountOfCall().isFull();
+            return type == MethodType.UNARY && account.isFull();
         }
 
         /**
          * A call that is refused at once is not counted: nobody reports its end to a listener that did not exist yet.
          */
-        synchronized void started() {
+        synchronized void started(long headerBytes) {
             isCounting = !isClosed;
-            if (type.clientSendsOneMessage()) {
-                setKeptBytes(CALL_BYTES);
-            } else {
-                setCallBytes(CALL_BYTES);
-            }
-        }
-
-        private void add(Account to, long bytes) {
-            if (isCounting) {
-                to.used().addAndGet(bytes);
-                if (to.equals(ordinary) || to.equals(reserve)) {
-                    connection.requestBytes().addAndGet(bytes);
-                } else if (to.equals(keeping)) {
-                    connection.keepingBytes().addAndGet(bytes);
-                }
-            }
+            ofHeaders = isCounting ? headerBytes : 0;
+            connection.answers().add(ofHeaders);
+            setKeptBytes(CALL_BYTES);
         }
 
         synchronized void receiving(long bytes) {
@@ -283,33 +311,28 @@ final class CallMemory implements ServerInterceptor {
         }
 
         /** {@return whether the request may be handled} */
-        synchronized boolean received(int bytes) {
+        synchronized boolean received(long bytes) {
             setIncompleteBytes(0);
             lastRequestBytes = bytes;
-            if (type.clientSendsOneMessage()) {
-                setKeptBytes(CALL_BYTES + (long) REQUEST_FACTOR * bytes);
-            } else {
-                keepLastRequest();
-                if (!carriesCalls) { // each of its calls is counted by itself
-                    setRequestBytes((long) REQUEST_FACTOR * bytes);
-                }
-            }
+            setKeptBytes(CALL_BYTES + (type.clientSendsOneMessage() ? REQUEST_FACTOR * bytes : ofLastRequest()));
             return !isClosed;
         }
 
         /** {@return whether the call may be executed, now that its client has sent everything} */
         synchronized boolean completed() {
             if (type == MethodType.SERVER_STREAMING) {
-                keepLastRequest();
+                // The number of watchers has a limit of its own.
+                boolean isWatcher = WatchServiceGrpc.SERVICE_NAME.equals(
+                        getMethodDescriptor().getServiceName());
+                setKeptBytes(ofLastRequest() + (isWatcher ? 0 : CALL_BYTES));
             } else if (type == MethodType.UNARY && !isClosed) {
-                long bytes = ofKeptRequest;
-                setKeptBytes(0);
+                long bytes = ofKeptCall;
                 account = accountFor(bytes);
                 if (account.isFull() || exceedsShare(bytes)) {
                     refuse(ErrorReason.OVERLOADED);
                 } else {
-                    setCallBytes(CALL_BYTES);
-                    setRequestBytes(bytes - CALL_BYTES);
+                    setKeptBytes(0);
+                    setExecutionBytes(bytes);
                 }
             }
             return !isRefused;
@@ -320,17 +343,12 @@ final class CallMemory implements ServerInterceptor {
             return account.equals(keeping)
                     && keeping.used().get() >= keeping.maxBytes() / 2
                     && connection.keepingBytes().get() + bytes > modest
-                    && !isForwarded.test(headers);
+                    && !isModestAtFollower();
         }
 
-        /** The check of permissions keeps it until the next one arrives. */
-        private void keepLastRequest() {
-            // Streams of requests count in an account, and the number of watchers has a limit.
-            boolean isCountedElsewhere = type != MethodType.SERVER_STREAMING
-                    || WatchServiceGrpc.SERVICE_NAME.equals(
-                            getMethodDescriptor().getServiceName());
-            long ofLargeRequest = 2L * Math.max(0, lastRequestBytes - SMALL_REQUEST_BYTES);
-            setKeptBytes(ofLargeRequest + (isCountedElsewhere ? 0 : CALL_BYTES + SMALL_REQUEST_BYTES));
+        /** The check of permissions keeps the last request until the call has ended. */
+        private long ofLastRequest() {
+            return KEPT_FACTOR * Math.max(0, lastRequestBytes - SMALL_BYTES);
         }
 
         private void setIncompleteBytes(long bytes) {
@@ -339,18 +357,19 @@ final class CallMemory implements ServerInterceptor {
         }
 
         private void setKeptBytes(long bytes) {
-            connection.answers().add(isCounting ? bytes - ofKeptRequest : 0);
-            ofKeptRequest = bytes;
+            connection.answers().add(isCounting ? bytes - ofKeptCall : 0);
+            ofKeptCall = bytes;
         }
 
-        private void setCallBytes(long bytes) {
-            add(accountOfCall(), bytes - callBytes);
-            callBytes = bytes;
-        }
-
-        private void setRequestBytes(long bytes) {
-            add(account, bytes - ofRequest);
-            ofRequest = bytes;
+        private void setExecutionBytes(long bytes) {
+            long added = isCounting ? bytes - ofExecution : 0;
+            ofExecution = bytes;
+            account.used().addAndGet(added);
+            if (account.equals(ordinary) || account.equals(reserve)) {
+                connection.requestBytes().addAndGet(added);
+            } else if (account.equals(keeping)) {
+                connection.keepingBytes().addAndGet(added);
+            }
         }
 
         @Override
@@ -358,7 +377,6 @@ final class CallMemory implements ServerInterceptor {
             if (isClosed) {
                 return;
             }
-            setRequestBytes(0);
             int bytes = message instanceof EncodedEvents events
                     ? events.bytes().length
                     : ((MessageLite) message).getSerializedSize();
@@ -390,8 +408,9 @@ final class CallMemory implements ServerInterceptor {
             }
             setIncompleteBytes(0);
             setKeptBytes(0);
-            setCallBytes(0);
-            setRequestBytes(0);
+            setExecutionBytes(0);
+            connection.answers().add(-ofHeaders);
+            ofHeaders = 0;
             isCounting = false;
         }
 
@@ -409,6 +428,10 @@ final class CallMemory implements ServerInterceptor {
         public synchronized void close(Status status, Metadata trailers) {
             if (!isClosed) {
                 isClosed = true;
+                if (ofExecution > 0) {
+                    setExecutionBytes(0);
+                    setKeptBytes(CALL_BYTES + ofLastRequest());
+                }
                 super.close(status, trailers);
             }
         }

@@ -12,7 +12,9 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
@@ -281,7 +283,120 @@ class CallMemoryTest {
                 .watch(HealthCheckRequest.getDefaultInstance())
                 .next();
 
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() > 2_000);
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() > 1_000);
+    }
+
+    @Test
+    void idle_streams_and_their_headers_count_for_their_connection_and_stop_no_stream_of_another_client() {
+        Metadata large = new Metadata();
+        large.put(Metadata.Key.of("padding", Metadata.ASCII_STRING_MARSHALLER), "x".repeat(6_000));
+        List<ClientCall<?, ?>> open = new ArrayList<>();
+        for (int i = 0; i < 200; i++) {
+            Metadata headers = new Metadata();
+            headers.merge(large);
+            ClientCall<Calls, CallAnswers> call =
+                    door.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
+            call.start(new ClientCall.Listener<>() {}, headers);
+            open.add(call);
+        }
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() > 200 * 6_000);
+
+        assertThat(WatchServiceGrpc.newBlockingStub(otherClient().getChannel())
+                        .watch(WatchRequest.newBuilder().setName("job").build())
+                        .hasNext())
+                .isTrue();
+
+        open.forEach(call -> call.cancel("the client leaves", null));
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() == 0);
+    }
+
+    @Test
+    void a_call_counts_in_a_shared_account_only_while_the_node_executes_it() {
+        CallMemory memory = new CallMemory(MAX_BYTES, headers -> false);
+        UnreadCall call = new UnreadCall();
+        ServerCall.Listener<RenewRequest> listener = memory.interceptCall(call, new Metadata(), (counted, headers) -> {
+            call.counted = counted;
+            return new ServerCall.Listener<>() {};
+        });
+        listener.onMessage(renewal("job"));
+        assertThat(memory.usedBytes())
+                .as("before the client has ended its side")
+                .isZero();
+        listener.onHalfClose();
+        assertThat(memory.usedBytes()).isPositive();
+
+        call.counted.close(Status.OK, new Metadata());
+
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
+    void a_request_counts_by_its_items_too() {
+        AcquireAllRequest request = Requests.acquireAll("A")
+                .addAllWants(Collections.nCopies(10_000, Want.getDefaultInstance()))
+                .build();
+        var call = door.channel.newCall(LockServiceGrpc.getAcquireAllMethod(), CallOptions.DEFAULT);
+        call.start(new ClientCall.Listener<>() {}, new Metadata());
+
+        call.sendMessage(request);
+
+        assertThat(listOrError()).as("a later call sends the earlier one").isEqualTo("locks: 0");
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() > 10_000 * 64);
+    }
+
+    @Test
+    void the_reserve_of_the_leader_is_not_for_a_client_that_uses_much_at_a_follower() {
+        try (TestDoor follower = new TestDoor("n2")) {
+            follower.cluster.add(door.member());
+            follower.cluster.isLedBy("n1");
+            List<Future<?>> unanswered = new ArrayList<>();
+            while (unanswered.isEmpty() || !unanswered.getLast().isDone()) {
+                int before = door.store.commandCount();
+                unanswered.add(door.store.answerNextLater());
+                unanswered.add(LockServiceGrpc.newFutureStub(follower.channel).acquire(large("other")));
+                await().pollInterval(Duration.ofMillis(1))
+                        .atMost(Duration.ofSeconds(60))
+                        .until(() -> door.store.commandCount() > before
+                                || unanswered.getLast().isDone());
+            }
+            assertThat(unanswered.getLast().exceptionNow()).hasMessageContaining("fill the memory");
+            int before = door.store.commandCount();
+
+            others.add(NettyChannelBuilder.forAddress("127.0.0.1", follower.door.port())
+                    .usePlaintext()
+                    .build());
+            Future<?> ofOther = LockServiceGrpc.newFutureStub(others.getLast()).acquire(large("free"));
+
+            await().atMost(Duration.ofSeconds(60)).until(() -> door.store.commandCount() > before || ofOther.isDone());
+            assertThat(door.store.commandCount()).isEqualTo(before + 1);
+        }
+    }
+
+    /** A call whose end is never reported. */
+    private static final class UnreadCall extends ServerCall<RenewRequest, RenewResponse> {
+        ServerCall<RenewRequest, RenewResponse> counted = this;
+
+        @Override
+        public void request(int messages) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(RenewResponse message) {}
+
+        @Override
+        public void close(Status status, Metadata trailers) {}
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public MethodDescriptor<RenewRequest, RenewResponse> getMethodDescriptor() {
+            return LockServiceGrpc.getRenewMethod();
+        }
     }
 
     private static RenewRequest renewal(String name) {
