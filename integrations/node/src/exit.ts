@@ -7,10 +7,7 @@ import { warn, type Request } from "./request.js";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const MAX_EXIT_MS = 15_000;
-const LISTEN_AFTER_WAIT_MS = 1_000;
 const open = new Map<Request, { nodes: Nodes; cancel: () => void }>();
-let isListening = false;
-let stopListening: NodeJS.Timeout | undefined;
 
 /** The program of the thread. It is a text, because a bundler would leave out a file and rewrite a function. */
 const ABANDON = `
@@ -44,8 +41,8 @@ Promise.allSettled(clients.flatMap((it) => Array.from({ length: 8 }, () => aband
 /** Another thread sends the requests. The waits end first, so none takes a grant that is being returned. */
 function abandonNow(): void {
   const all = [...open];
-  if (all.length === 0) return;
   open.clear();
+  listen("off");
   all.forEach(([, it]) => it.cancel());
   try {
     const clients = [...new Set(all.map(([, it]) => it.nodes))].map((nodes) => ({
@@ -67,11 +64,10 @@ function onSignal(signal: NodeJS.Signals): void {
   // Other libraries also end the process only if they have the only listener, so they must not see this one.
   process.off(signal, onSignal);
   if (process.listenerCount(signal) > 0) {
-    process.nextTick(() => isListening && process.off(signal, onSignal).prependListener(signal, onSignal));
+    process.nextTick(() => open.size > 0 && process.off(signal, onSignal).prependListener(signal, onSignal));
     return;
   }
   abandonNow();
-  listen("off");
   try {
     process.kill(process.pid, signal);
   } finally {
@@ -81,19 +77,16 @@ function onSignal(signal: NodeJS.Signals): void {
 
 function listen(method: "prependListener" | "off"): void {
   const emitter: NodeJS.EventEmitter = process;
-  isListening = method !== "off";
   emitter[method]("exit", abandonNow);
   SIGNALS.forEach((signal) => emitter[method](signal, onSignal));
 }
 
 export function abandonAtExit(request: Request, nodes: Nodes, cancel: () => void): void {
-  if (!isListening) listen("prependListener");
+  if (open.size === 0) listen("prependListener");
   open.set(request, { nodes, cancel });
 }
 
+/** Stops listening at once, because a listener would keep signals from ending the synchronous work that follows. */
 export function forget(request: Request): void {
-  open.delete(request);
-  // Node.js drops a pending signal with its last listener, so the event loop must first have had the time to read it.
-  const stopIfIdle = () => setImmediate(() => open.size === 0 && listen("off")).unref();
-  stopListening = stopListening?.refresh() ?? setTimeout(stopIfIdle, LISTEN_AFTER_WAIT_MS).unref();
+  if (open.delete(request) && open.size === 0) listen("off");
 }

@@ -58,8 +58,9 @@ test("a program that continues after its exit event gets no grant that was retur
   assert.equal(await holder(code), "CANCELLED\n0");
 });
 
-test("the listener of a signal stays after the grant, because Node.js would drop a pending signal with it", async () => {
-  assert.equal(await holder(`await second; console.log(String(process.listenerCount("SIGTERM"))); process.exit()`), "1\n0");
+test("no listener delays a signal after the grant", async () => {
+  const code = `await second; console.log(String(process.listenerCount("SIGTERM"))); process.exit()`;
+  assert.equal(await holder(code), "0\n0");
 });
 
 test("a process that survives its own signal does not continue without its place in the queue", async () => {

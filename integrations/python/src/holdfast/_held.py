@@ -66,7 +66,8 @@ class HeldState:
 
         def listener() -> None:
             loss = self._lease.loss()
-            if loss and once.acquire(blocking=False):
+            # No thread can start while the interpreter ends.
+            if loss and not sys.is_finalizing() and once.acquire(blocking=False):
                 report(loss)
 
         self._lease.ended.listen(listener)
