@@ -96,7 +96,7 @@ test("an observer sees each leader", async () => {
 });
 
 for (const form of ["require", "cjs", "esm"] as const) {
-  test(`the end of a program releases its locks and keeps its lease: ${form}`, async () => {
+  test(`the end of a program leaves its locks and its lease to their TTL: ${form}`, async () => {
     const name = randomUUID();
     const load = form === "require" ? `const { connect } = require("holdfast")` : `import { connect } from "holdfast"`;
     const contents = `${load}; const locks = connect([], { timeoutMs: 60000 });
@@ -107,7 +107,7 @@ for (const form of ["require", "cjs", "esm"] as const) {
       buildSync({ stdin, bundle: true, minify: true, platform: "node", format, write: false });
     const input = form === "require" ? contents : bundle(form).outputFiles[0]!.text;
     execFileSync(process.execPath, [`--input-type=${form === "esm" ? "module" : "commonjs"}`], { input });
-    assert.deepEqual([await other.get(`${name}/a`), await other.get(`${name}/b`)], [null, null]);
+    for (const part of ["a", "b"]) assert.equal((await other.get(`${name}/${part}`))?.holders.length, 1);
     assert.equal(await other.lease(name, { ttlMs }), null);
     assert.equal((await other.get(name))?.holders[0]?.value, "done");
   });

@@ -156,10 +156,11 @@ class ProductionSetupIT {
         String node = "node " + integrations + "/node/target/tests/test/driver.js";
 
         for (String driver : List.of(python, python + " asyncio", node)) {
-            // The last lock is released by the end of the program, so that the next one gets it.
-            String commands = "printf '%s\\n' 'try payroll/1' 'lock orders/script ttl=600 wait=60' | " + driver;
+            String commands =
+                    "printf '%s\\n' 'try payroll/1' 'lock orders/script ttl=600 wait=60' 'release orders/script' | "
+                            + driver;
             assertThat(setup.run(SHOP, commands))
-                    .matches("Denied false: .*'shop' does not have the permission.*\\n\\d+\\n");
+                    .matches("Denied false: .*'shop' does not have the permission.*\\n\\d+\\nok\\n");
         }
         assertThat(setup.run(STRANGER, "echo try orders/script | " + node)).startsWith("Denied false: ");
     }
