@@ -41,8 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Only a unary call that the node is executing counts in a shared account, because the node finishes it by itself.
  * Calls that keep or return a lock have an account of their own, so that holders keep their leases under overload. Its
  * second half is for connections that use little of it. If the ordinary account is full, a reserve serves small calls
- * of connections that have few, also if a follower forwards them. Forwarded commands of doors have a
- * second reserve.
+ * of connections that have few, also if a follower forwards them. Forwarded commands of doors have a second reserve.
  *
  * <p>Everything else lasts as long as the client likes, so it counts for its connection, where it cannot keep others
  * out: large headers, a call before and after its execution, each stream, and a response until it has left.
@@ -228,7 +227,9 @@ final class CallMemory implements ServerInterceptor {
                         : keeping);
     }
 
-    /** A call and its share of the accounts. This object guards its fields, and the messages and the end of the call. */
+    /**
+     * A call and its share of the accounts. This object guards its fields, and the messages and the end of the call.
+     */
     private final class CountedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final MethodType type;
         private final Metadata headers;

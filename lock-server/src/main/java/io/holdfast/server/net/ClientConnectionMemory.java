@@ -22,7 +22,9 @@ public record ClientConnectionMemory(
     /** Each call finds it among the attributes of its connection. */
     public static final Attributes.Key<ClientConnectionMemory> KEY = Attributes.Key.create("holdfast-memory");
 
-    /** Marks a forwarded call whose client {@linkplain #usesMuch uses much}, so that it gets no reserve at the leader. */
+    /**
+     * Marks a forwarded call whose client {@linkplain #usesMuch uses much}, so that it gets no reserve at the leader.
+     */
     public static final Metadata.Key<String> USES_MUCH =
             Metadata.Key.of("holdfast-uses-much", Metadata.ASCII_STRING_MARSHALLER);
 
