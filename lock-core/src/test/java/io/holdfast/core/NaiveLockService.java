@@ -214,7 +214,8 @@ final class NaiveLockService extends NaiveTransfers {
                         .allMatch(part -> it.locks().stream()
                                 .anyMatch(lock -> lock.name().equals(part.name)
                                         && lock.terms().mode().equals(part.terms.mode())));
-                return !hasModes || (hasTtl && mine.lease.ttl != it.ttlNanos());
+                boolean isWhole = mine.lockSet.claims.size() == it.locks().size();
+                return !hasModes || (hasTtl && (!isWhole || mine.lease.ttl != it.ttlNanos()));
             }
         }
         return false;

@@ -137,6 +137,7 @@ class RetryMemoryTest {
         store.run(acquireAll(1, "a", "b"));
 
         assertThat(store.run(acquireAll(1, "a", "c"))).isEqualTo(OTHER);
+        assertThat(store.run(acquireAll(1, "a", "b", "c"))).isEqualTo(OTHER);
         assertThat(store.run(acquire(1, "a", HoldMode.EXCLUSIVE, TTL))).isEqualTo(OTHER);
         assertThat(store.run(acquireAll(1, "a", "b"))).isInstanceOf(Outcome.GrantedAll.class);
     }
