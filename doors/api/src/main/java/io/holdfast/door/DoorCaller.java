@@ -10,6 +10,18 @@ import java.util.List;
  * @param isAdministrator whether the caller can do everything
  * @param readable the name prefixes of the locks that the caller can read
  * @param writable the name prefixes of the locks that the caller can acquire and release
+ * @param areIdsBound whether only its principal and administrators can end a hold. Never below feature level 9
  */
 public record DoorCaller(
-        String name, String principal, boolean isAdministrator, List<String> readable, List<String> writable) {}
+        String name,
+        String principal,
+        boolean isAdministrator,
+        List<String> readable,
+        List<String> writable,
+        boolean areIdsBound) {
+    /** Creates a caller of a cluster in which principals can share ids. */
+    public DoorCaller(
+            String name, String principal, boolean isAdministrator, List<String> readable, List<String> writable) {
+        this(name, principal, isAdministrator, readable, writable, false);
+    }
+}

@@ -220,7 +220,12 @@ public final class AccessControl {
                 : caller.isForwarded() || caller.equals(Caller.NODE);
     }
 
-    /** {@return the same before the caller is identified} */
+    /** {@return whether only its principal and administrators can end a hold} */
+    public boolean areIdsBound() {
+        return policy.areIdsBound();
+    }
+
+    /** {@return whether another node has received the request, before the caller is identified} */
     public boolean isForwarded(Metadata headers) {
         String expected = policy.nodeSecret();
         String secret = headers.get(NODE_SECRET);

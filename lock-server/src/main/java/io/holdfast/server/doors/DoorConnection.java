@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** One connection of a door: its credentials, its limits, and its commands on their way to the leader. */
 final class DoorConnection implements DoorClient {
     /** The commands of this caller contain no permissions, which could be too large for a quick check. */
-    private static final DoorCaller ANYBODY = shown(Caller.ANYBODY);
+    private static final DoorCaller ANYBODY = shown(Caller.ANYBODY, false);
 
     private final DoorEndpoint endpoint;
     private final AccessControl access;
@@ -137,25 +137,29 @@ final class DoorConnection implements DoorClient {
 
     /** A command contains the permissions of its caller, so it must not run after they have changed. */
     private Admitted admit(Caller caller) {
-        if (admitted == null || !admitted.caller.equals(caller)) {
+        boolean areIdsBound = access.areIdsBound();
+        if (admitted == null || !admitted.caller.equals(caller) || admitted.shown.areIdsBound() != areIdsBound) {
             Supplier<Optional<Caller>> sent = credentials;
-            admitted = new Admitted(caller, shown(caller), Context.ROOT.withValue(Admission.CURRENT, () -> {
-                if (!sent.get().equals(Optional.of(caller))) {
-                    throw ApiException.because(ErrorReason.ACCESS_DENIED, "the permissions of the client have changed");
-                }
-                return Caller.NODE;
-            }));
+            admitted =
+                    new Admitted(caller, shown(caller, areIdsBound), Context.ROOT.withValue(Admission.CURRENT, () -> {
+                        if (!sent.get().equals(Optional.of(caller))) {
+                            throw ApiException.because(
+                                    ErrorReason.ACCESS_DENIED, "the permissions of the client have changed");
+                        }
+                        return Caller.NODE;
+                    }));
         }
         return admitted;
     }
 
-    private static DoorCaller shown(Caller caller) {
+    private static DoorCaller shown(Caller caller, boolean areIdsBound) {
         return new DoorCaller(
                 caller.name(),
                 caller.principal(),
                 caller.isAdministrator(),
                 caller.prefixes(Permission.READ),
-                caller.prefixes(Permission.ACQUIRE));
+                caller.prefixes(Permission.ACQUIRE),
+                areIdsBound);
     }
 
     @Override

@@ -64,8 +64,15 @@ record EtcdRequest(
         }
     }
 
-    /** The same for a key that exists. A key from a plain put stays usable for the owner of its lease. */
+    /**
+     * The same for a key that exists. A key from a plain put stays usable for the owner of its lease. If ids are bound,
+     * only that owner can change the key of a lock, because the change would end its hold or replace its value.
+     */
     void requireChange(String key, StoredKeyValue stored) {
+        if (sender.areIdsBound() && stored.getRole() != StoredKeyValue.Role.DATA) {
+            LeaseRecord ofHolder = state.lease(stored.getKv().getLease());
+            sender.require(ofHolder == null || sender.owns(ofHolder));
+        }
         LeaseRecord lease = stored.getIsUntested() ? state.lease(stored.getKv().getLease()) : null;
         if (lease == null || !sender.owns(lease)) {
             requireWriteOfLock(key, stored.getRole());

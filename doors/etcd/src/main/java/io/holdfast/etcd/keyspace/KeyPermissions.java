@@ -36,6 +36,10 @@ final class KeyPermissions {
         return sender.getPrincipal();
     }
 
+    boolean areIdsBound() {
+        return sender.getAreIdsBound();
+    }
+
     boolean canDoAll() {
         return canDoAll;
     }

@@ -416,6 +416,7 @@ final class EtcdCall {
                 .setPrincipal(caller.principal())
                 .setIsAdministrator(caller.isAdministrator());
         if (!caller.isAdministrator()) {
+            sender.setAreIdsBound(caller.areIdsBound());
             caller.readable().forEach(prefix -> sender.addReadable(ByteString.copyFromUtf8(prefix)));
             caller.writable().forEach(prefix -> sender.addWritable(ByteString.copyFromUtf8(prefix)));
         }

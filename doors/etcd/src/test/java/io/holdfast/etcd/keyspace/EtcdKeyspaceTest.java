@@ -377,6 +377,27 @@ class EtcdKeyspaceTest {
     }
 
     @Test
+    void the_key_of_a_lock_belongs_to_the_principal_of_its_lease_if_ids_are_bound() {
+        Sender shop = sender("shop", "orders/").toBuilder().setAreIdsBound(true).build();
+        Sender unbound = sender("other", "orders/");
+        Sender other = unbound.toBuilder().setAreIdsBound(true).build();
+        store.run(grantCommand(10, 60).setSender(shop));
+        store.run(grantCommand(11, 60).setSender(other));
+        store.run(enqueue("orders/1", 10, 1).setSender(shop));
+        store.run(enqueue("orders/2", 10, 2).setSender(shop));
+
+        assertThat(List.of(delete("orders/1/a"), put("orders/1/a", "", 11), put("orders/1/a", "", 0)))
+                .allSatisfy(it ->
+                        assertThat(store.run(it.setSender(other)).getError()).isEqualTo(DENIED));
+        assertThat(store.holders("orders/1")).hasSize(1);
+
+        store.run(delete("orders/1/a").setSender(shop));
+        store.run(delete("orders/2/a").setSender(unbound));
+        assertThat(store.holders("orders/1")).isEmpty();
+        assertThat(store.holders("orders/2")).isEmpty();
+    }
+
+    @Test
     void a_lease_belongs_to_the_principal_that_has_granted_it() {
         Sender shop = sender("shop", "orders/");
         Sender other = sender("other", "orders/");
