@@ -65,19 +65,24 @@ public final class WireConnection implements AutoCloseable {
 
     /** {@return the status of the node; empty if it does not answer} */
     public Optional<GetNodeStatusResponse> status() {
-        return status(false);
+        return status(false, STATUS_TIMEOUT);
     }
 
     /** {@return the status of the node with the digest of its state; empty if it does not answer} */
     public Optional<GetNodeStatusResponse> statusWithDigest() {
-        return status(true);
+        return statusWithDigest(STATUS_TIMEOUT);
     }
 
-    private Optional<GetNodeStatusResponse> status(boolean digest) {
+    /** {@return the same for a large state, whose digest takes longer} */
+    public Optional<GetNodeStatusResponse> statusWithDigest(Duration timeout) {
+        return status(true, timeout);
+    }
+
+    private Optional<GetNodeStatusResponse> status(boolean digest, Duration timeout) {
         // After the death of a node, the channel waits longer and longer before it connects again.
         channel.resetConnectBackoff();
-        ClusterServiceBlockingStub stub = ClusterServiceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(STATUS_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+        ClusterServiceBlockingStub stub =
+                ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
         try {
             return Optional.of(stub.getNodeStatus(
                     GetNodeStatusRequest.newBuilder().setDigest(digest).build()));

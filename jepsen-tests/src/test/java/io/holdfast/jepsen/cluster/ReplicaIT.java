@@ -1,23 +1,25 @@
 package io.holdfast.jepsen.cluster;
 
-import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
+import io.holdfast.jepsen.support.Background;
 import io.holdfast.jepsen.support.MixedLoad;
 import io.holdfast.jepsen.support.OnSharedCluster;
-import io.holdfast.v1.GetNodeStatusResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -32,24 +34,33 @@ class ReplicaIT {
         assertAgreement(cluster);
     }
 
+    /**
+     * Waits until each node has shown the digest of the first one at the same index. Leases keep the log growing, and a
+     * digest can take longer than a tick, so all nodes are asked at once, and earlier answers count too.
+     */
     static void assertAgreement(RealCluster cluster) {
-        // Leases that a load left behind still tick, so the nodes are not always at one index.
-        await().atMost(Duration.ofSeconds(20))
-                .ignoreException(NoSuchElementException.class)
+        Map<Long, Map<String, String>> digests = new ConcurrentHashMap<>();
+        String first = cluster.nodes().getFirst().id();
+        await("the same state everywhere")
+                .atMost(Duration.ofMinutes(2))
+                .pollInterval(Duration.ofMillis(100))
                 .until(() -> {
-                    List<GetNodeStatusResponse> all = cluster.nodes().stream()
-                            .map(node -> node.wire().statusWithDigest().orElseThrow())
-                            .toList();
-                    Map<Long, List<GetNodeStatusResponse>> byIndex =
-                            all.stream().collect(groupingBy(GetNodeStatusResponse::getAppliedIndex));
-                    byIndex.values()
-                            .forEach(same -> assertThat(same)
-                                    .extracting(GetNodeStatusResponse::getDigest)
-                                    .containsOnly(same.getFirst().getDigest())
-                                    .first()
-                                    .asString()
+                    cluster.nodes().stream()
+                            .map(node -> Background.run(() -> node.wire()
+                                    .statusWithDigest(Duration.ofSeconds(20))
+                                    .map(status -> digests.computeIfAbsent(
+                                                    status.getAppliedIndex(), index -> new ConcurrentHashMap<>())
+                                            .put(node.id(), status.getDigest()))))
+                            .toList()
+                            .forEach(CompletableFuture::join);
+                    assertThat(digests)
+                            .allSatisfy((index, byNode) -> assertThat(Set.copyOf(byNode.values()))
+                                    .as("the digests at index %d: %s", index, byNode)
+                                    .singleElement(STRING)
                                     .matches("[0-9a-f]{16}"));
-                    return byIndex.size() == 1;
+                    return cluster.nodes().stream()
+                            .allMatch(node -> digests.values().stream()
+                                    .anyMatch(byNode -> byNode.containsKey(first) && byNode.containsKey(node.id())));
                 });
     }
 

@@ -17,7 +17,6 @@ import io.holdfast.jepsen.wire.WireClient;
 import io.holdfast.jepsen.wire.WireConnection;
 import io.holdfast.jepsen.wire.WireGrant;
 import io.holdfast.v1.ClusterServiceGrpc;
-import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.TakeSnapshotRequest;
 import io.holdfast.v1.TakeSnapshotResponse;
 import java.io.IOException;
@@ -28,7 +27,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -189,28 +187,12 @@ class SnapshotCrashIT {
 
     private static void assertSameState(RealCluster cluster) {
         try {
-            awaitSameState(cluster);
-        } catch (ConditionTimeoutException e) {
+            ReplicaIT.assertAgreement(cluster);
+        } catch (ConditionTimeoutException | AssertionError e) {
             System.err.println(cluster.report());
             cluster.keepFolder();
             throw e;
         }
-    }
-
-    private static void awaitSameState(RealCluster cluster) {
-        await("the same state everywhere")
-                .ignoreException(NoSuchElementException.class)
-                .untilAsserted(() -> {
-                    List<GetNodeStatusResponse> all = cluster.nodes().stream()
-                            .map(node -> node.wire().statusWithDigest().orElseThrow())
-                            .toList();
-                    assertThat(all)
-                            .extracting(GetNodeStatusResponse::getAppliedIndex)
-                            .containsOnly(all.getFirst().getAppliedIndex());
-                    assertThat(all)
-                            .extracting(GetNodeStatusResponse::getDigest)
-                            .containsOnly(all.getFirst().getDigest());
-                });
     }
 
     private void assertAllHeld(List<WireConnection> wires) {
