@@ -57,7 +57,8 @@ final class GrantOperations {
 
     /** Grants several locks that are open to the owner, with one token for all of them. */
     HoldSet grantNow(List<RequestedLock> locks, LeaseState lease, List<RequestIdentity> requests) {
-        HoldSet set = new HoldSet(requests);
+        HoldSet set =
+                new HoldSet(requests, state.featureLevel() < FeatureLevel.CLOSED_GATES ? 0 : HoldSet.hashOf(locks));
         FencingToken token = state.nextToken();
         for (RequestedLock requested : locks) {
             Hold hold = grant(getOrCreateLock(requested), lease, token, List.of(), requested.terms());

@@ -129,7 +129,8 @@ final class Hold implements SnapshotRecord, Holders {
                 requests,
                 terms,
                 setRequests(),
-                Optional.ofNullable(notice).map(RevocationNotice::image));
+                Optional.ofNullable(notice).map(RevocationNotice::image),
+                set == null ? 0 : set.hash);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.holdfast.core;
 
+import io.holdfast.core.history.Digest;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import java.util.ArrayList;
@@ -13,8 +14,24 @@ final class HoldSet {
     /** The requests that these holds answer: the acquire that got them, and later acquires of the same session. */
     List<RequestIdentity> requests;
 
-    HoldSet(List<RequestIdentity> requests) {
+    /** The {@link #hashOf} the locks that were granted; 0 if that was below feature level 9. */
+    final int hash;
+
+    HoldSet(List<RequestIdentity> requests, int hash) {
         this.requests = requests;
+        this.hash = hash;
+    }
+
+    /** Hashes the names of locks that are sorted by name. The result is never 0. */
+    static int hashOf(List<RequestedLock> locks) {
+        Digest digest = new Digest();
+        locks.forEach(lock -> digest.add(lock.name().value()));
+        return (int) digest.value() | 1;
+    }
+
+    /** Whether a request for these locks can be a copy of the one that was granted. Some of them can have ended. */
+    boolean wasGrantedAs(List<RequestedLock> requested) {
+        return isPartOf(requested) && (hash == 0 || hash == hashOf(requested));
     }
 
     /** Whether the set consists of exactly these locks in these modes. */
@@ -23,7 +40,7 @@ final class HoldSet {
     }
 
     /** Whether each hold is one of these locks in its mode. The locks are sorted by name. */
-    boolean isPartOf(List<RequestedLock> requested) {
+    private boolean isPartOf(List<RequestedLock> requested) {
         int found = 0;
         for (RequestedLock lock : requested) {
             if (found < holds.size()

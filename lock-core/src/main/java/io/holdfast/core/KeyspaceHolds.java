@@ -41,7 +41,12 @@ final class KeyspaceHolds implements KeyspaceLocks {
 
     @Override
     public int restores() {
-        return state.restores;
+        return state.restores.count();
+    }
+
+    @Override
+    public boolean isFromBackup(long token) {
+        return state.isFromBackup(token);
     }
 
     @Override

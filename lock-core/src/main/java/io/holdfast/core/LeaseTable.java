@@ -39,6 +39,9 @@ final class LeaseTable {
 
     Outcome open(Command.OpenSession open) {
         LeaseState.OfSession session = expireDueOrGet(open.session());
+        if (session != null && state.isFromBackup(session)) {
+            return new Outcome.NoSuchSession();
+        }
         if (session != null) {
             renew(session);
             return new Outcome.SessionOpened(session.view(state.clockNanos()));
@@ -102,7 +105,7 @@ final class LeaseTable {
         List<SessionId> gone = new ArrayList<>();
         for (SessionId id : renew.sessions()) {
             LeaseState.OfSession session = expireDueOrGet(id);
-            if (session == null || !isPermitted.test(id)) {
+            if (session == null || state.isFromBackup(session) || !isPermitted.test(id)) {
                 gone.add(id);
             } else {
                 renew(session);

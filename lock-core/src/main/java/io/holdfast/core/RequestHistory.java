@@ -101,12 +101,9 @@ final class RequestHistory {
                 return !asksFor(command, hold.terms.mode(), hold.lease);
             }
             if (hold != null && hold.set != null && contains(hold.set.requests, request)) {
-                // Locks of the set can have ended. A session must learn of the rest, because that does not expire.
                 return !(command instanceof Command.AcquireAll all
                         && hasTtl(hold.lease, all.ttlNanos())
-                        && (hold.lease instanceof LeaseState.OfSession
-                                ? hold.set.isPartOf(all.locks())
-                                : hold.set.matches(all.locks())));
+                        && hold.set.wasGrantedAs(all.locks()));
             }
             QueuedWaiter waiter = lock == null ? null : lock.queue.of(command.owner());
             if (waiter != null && contains(waiter.requests, request)) {

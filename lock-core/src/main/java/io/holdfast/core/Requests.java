@@ -45,7 +45,7 @@ final class Requests {
         LeaseState.OfSession session = null;
         if (command.owner() instanceof LeaseOwner.OfSession owner) {
             session = leases.expireDueOrGet(owner.session());
-            if (session == null) {
+            if (session == null || (state.isFromBackup(session) && canGrant(command))) {
                 return new Outcome.NoSuchSession();
             }
         }
@@ -74,6 +74,12 @@ final class Requests {
             case Command.AcquireAll all -> multiLocks.acquire(all, session);
             case Command.ReleaseAll all -> multiLocks.release(all, session);
         };
+    }
+
+    private static boolean canGrant(Command.Once command) {
+        return command instanceof Command.Acquire
+                || command instanceof Command.AcquireAll
+                || command instanceof Command.Convert;
     }
 
     /**
@@ -351,7 +357,8 @@ final class Requests {
                     new Outcome.OtherKind(hold.name(), hold.terms.mode().capacity());
             return finish(convert, context, FinishedRequest.Answer.OTHER_KIND, otherKind);
         }
-        if (hold.terms.mode().equals(convert.mode())) {
+        if (hold.terms.mode().equals(convert.mode())
+                && !state.isFromBackup(hold.token().value())) {
             return keepMode(convert, context, hold);
         }
         int holders = Objects.requireNonNull(context.lock()).holders.size();

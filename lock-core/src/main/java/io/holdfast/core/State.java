@@ -108,7 +108,7 @@ final class State {
     final EventHistory events;
 
     /** Not part of the digest, because a restored store has the state of its backup. */
-    final int restores;
+    final StoreImage.Restores restores;
 
     private final List<Event> newEvents = new ArrayList<>();
     private long appliedIndex;
@@ -473,6 +473,19 @@ final class State {
     Optional<HoldView> holder(LockName name) {
         Lock lock = locks.get(name);
         return lock == null ? Optional.empty() : lock.holder(clockNanos);
+    }
+
+    /** Whether a grant is from a backup. It keeps others out, but must not answer a new request (invariant I2). */
+    boolean isFromBackup(long token) {
+        return token <= restores.lastToken();
+    }
+
+    /**
+     * Whether a session is from a backup. It cannot be renewed and gets no lock: its client can have got locks after
+     * the backup, and only the end of the session tells it of their loss (invariant I10).
+     */
+    boolean isFromBackup(LeaseState.OfSession session) {
+        return session.sequence <= restores.lastSequence();
     }
 
     StoreImage image() {

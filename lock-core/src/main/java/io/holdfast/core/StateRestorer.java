@@ -123,7 +123,7 @@ final class StateRestorer {
         } else {
             tokens.add(it.token().value());
             if (!it.setRequests().isEmpty()) {
-                hold.set = new HoldSet(it.setRequests());
+                hold.set = new HoldSet(it.setRequests(), it.setHash());
                 hold.set.holds.add(hold);
                 sets.put(it.token(), hold);
             }

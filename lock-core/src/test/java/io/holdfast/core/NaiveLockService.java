@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A simple model of the lock service, written from the rules and not from the code: plain lists, no indexes, no derived
@@ -214,8 +215,9 @@ final class NaiveLockService extends NaiveTransfers {
                         .allMatch(part -> it.locks().stream()
                                 .anyMatch(lock -> lock.name().equals(part.name)
                                         && lock.terms().mode().equals(part.terms.mode())));
-                boolean isWhole = mine.lockSet.claims.size() == it.locks().size();
-                return !hasModes || (hasTtl && (!isWhole || mine.lease.ttl != it.ttlNanos()));
+                boolean hasNames =
+                        mine.lockSet.grantedNames.isEmpty() || mine.lockSet.grantedNames.equals(Set.copyOf(it.names()));
+                return !hasModes || !hasNames || (hasTtl && mine.lease.ttl != it.ttlNanos());
             }
         }
         return false;

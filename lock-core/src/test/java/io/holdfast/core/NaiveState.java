@@ -3,6 +3,7 @@ package io.holdfast.core;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
@@ -259,6 +260,9 @@ abstract class NaiveState {
         lastToken = Math.max(lastToken + 1, index * 65_536);
         for (NaiveClaim claim : all) {
             setToken(claim);
+            if (claim.lockSet != null && featureLevel >= FeatureLevel.CLOSED_GATES) {
+                claim.lockSet.grantedNames.add(claim.name);
+            }
             events.add(new Event.Acquired(
                     claim.name,
                     claim.owner(),

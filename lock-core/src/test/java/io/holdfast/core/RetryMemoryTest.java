@@ -143,6 +143,17 @@ class RetryMemoryTest {
     }
 
     @Test
+    void a_set_that_has_lost_a_lock_answers_only_its_own_request_with_the_rest() {
+        store.run(acquireAll(1, "a", "b"));
+        store.run(release(2, "b", 0));
+        store = store.restored();
+
+        assertThat(store.run(acquireAll(1, "a", "c"))).isEqualTo(OTHER);
+        assertThat(((Outcome.GrantedAll) store.run(acquireAll(1, "a", "b"))).holds())
+                .hasSize(1);
+    }
+
+    @Test
     void the_id_of_a_finished_release_is_refused_with_other_content() {
         store.run(acquire(1, "gpus", new HoldMode.Permits(3, 3), TTL));
         store.run(release(2, "gpus", 1));

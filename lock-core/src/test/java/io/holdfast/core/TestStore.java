@@ -378,6 +378,13 @@ final class TestStore {
         return other;
     }
 
+    /** {@return a store that was restored from a backup of this one} */
+    TestStore fromBackup() {
+        TestStore other = like(LockTable.restore(limits, save().store().restored(), table.images(), keyspaces));
+        other.saved.records.putAll(saved.records);
+        return other;
+    }
+
     private TestStore like(LockTable itsTable) {
         TestStore other = new TestStore(limits, keyspaces, itsTable);
         other.log.addAll(log);

@@ -3,11 +3,16 @@ package io.holdfast.redis;
 import static io.holdfast.redis.RedisTable.error;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.view.TokenStatus;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
+import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.keyspace.RequestOptions;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
@@ -240,5 +245,33 @@ class KeysAndLocksTest {
 
         KeyspaceMessage other = new KeyspaceMessage.KeyChanged("native", "");
         assertThat(redis.takeMessages()).containsExactly(new KeyspaceMessage.KeyChanged("brief", ""), other, other);
+    }
+
+    @Test
+    void a_key_from_a_backup_gets_a_new_token_at_its_first_change() {
+        RedisTable restored = new RedisTable(FeatureLevel.NEWEST);
+        restored.run("SET", "locked", "me");
+        restored.run("SET", "extended", "me");
+        restored.run("HSET", "counted", "me", "1");
+        long last = restored.number("HOLDFAST.TOKEN", "counted");
+        restored.table = LockTable.restore(
+                Limits.DEFAULT,
+                restored.table.takeChanges().store().restored(),
+                restored.table.images(),
+                List.of(ReplicatedKeyspace.TYPE));
+
+        for (String change :
+                List.of("HOLDFAST.LOCK locked me PX 9000", "PEXPIRE extended 9000", "HINCRBY counted me 1")) {
+            String[] words = change.split(" ");
+            restored.run(words);
+            long token = restored.number("HOLDFAST.TOKEN", words[1]);
+            restored.restart();
+            restored.run(words);
+
+            assertThat(token).as(change).isGreaterThan(last);
+            assertThat(restored.table.checkToken(new LockName(words[1]), new FencingToken(token)))
+                    .isInstanceOf(TokenStatus.Current.class);
+        }
+        assertThat(restored.number("HINCRBY", "counted", "me", "1")).isEqualTo(4);
     }
 }

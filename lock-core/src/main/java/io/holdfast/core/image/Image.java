@@ -106,6 +106,7 @@ public sealed interface Image {
      * @param setRequests the requests for a set that this hold answers together with the others of the same token;
      *     empty if the lock was granted alone
      * @param revocation the revocation notice, if the hold is being revoked
+     * @param setHash a hash of all names that the set had at its grant; 0 if it is unknown, or there is no set
      */
     record OfLock(
             LockName name,
@@ -116,7 +117,8 @@ public sealed interface Image {
             List<RequestIdentity> requests,
             HoldTerms terms,
             List<RequestIdentity> setRequests,
-            Optional<Revocation> revocation)
+            Optional<Revocation> revocation,
+            int setHash)
             implements Image {
         /** Copies the lists. Refuses numbers out of range. */
         public OfLock {
@@ -124,6 +126,20 @@ public sealed interface Image {
             RecordChecks.atLeast(0, grantedAtNanos, "grant time");
             requests = List.copyOf(requests);
             setRequests = List.copyOf(setRequests);
+        }
+
+        /** Creates the record of a hold without the hash of a set. */
+        public OfLock(
+                LockName name,
+                OwnerImage owner,
+                FencingToken token,
+                long logIndex,
+                long grantedAtNanos,
+                List<RequestIdentity> requests,
+                HoldTerms terms,
+                List<RequestIdentity> setRequests,
+                Optional<Revocation> revocation) {
+            this(name, owner, token, logIndex, grantedAtNanos, requests, terms, setRequests, revocation, 0);
         }
 
         @Override

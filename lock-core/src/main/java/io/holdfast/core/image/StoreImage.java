@@ -19,8 +19,7 @@ import java.util.Map;
  * @param ended the state of the history of ended sessions
  * @param events the state of the history of events
  * @param limits the limits that operators have set
- * @param restores how often the store was restored from a backup with {@link FeatureLevel#CLOSED_GATES} or a higher
- *     level
+ * @param restores the restores from backups with {@link FeatureLevel#CLOSED_GATES} or a higher level
  * @param finishedUndated the state of the history of finished requests without an issue time
  * @param finishedOfKeyspaces the state of the history of finished commands of keyspaces
  */
@@ -34,7 +33,7 @@ public record StoreImage(
         Memory ended,
         Events events,
         Map<Limit, Integer> limits,
-        int restores,
+        Restores restores,
         Memory finishedUndated,
         Memory finishedOfKeyspaces) {
     /** The record of a new store. */
@@ -50,7 +49,6 @@ public record StoreImage(
         RecordChecks.atLeast(1, featureLevel, "feature level");
         limits = copyOf(limits);
         limits.forEach(RecordChecks::limit);
-        RecordChecks.atLeast(0, restores, "restores");
     }
 
     /** Creates the record of a store below feature level {@link FeatureLevel#CLOSED_GATES}. */
@@ -74,7 +72,7 @@ public record StoreImage(
                 ended,
                 events,
                 limits,
-                0,
+                Restores.NONE,
                 Memory.UNUSED,
                 Memory.UNUSED);
     }
@@ -100,6 +98,25 @@ public record StoreImage(
         public Memory {
             RecordChecks.atLeast(0, lastOrdinal, "last ordinal");
             RecordChecks.atLeast(-1, evictedUpToNanos, "evicted up to");
+        }
+    }
+
+    /**
+     * Tells what is from a backup. Its client can have released it since, or got further locks that are lost.
+     *
+     * @param count how often the store was restored
+     * @param lastToken the last fencing token in the latest backup; 0 if there was none
+     * @param lastSequence the last sequence in that backup; 0 if there was none
+     */
+    public record Restores(int count, long lastToken, long lastSequence) {
+        /** The state of a store that was never restored. */
+        public static final Restores NONE = new Restores(0, 0, 0);
+
+        /** Refuses numbers out of range. */
+        public Restores {
+            RecordChecks.atLeast(0, count, "restores");
+            RecordChecks.atLeast(0, lastToken, "last token of the backup");
+            RecordChecks.atLeast(0, lastSequence, "last sequence of the backup");
         }
     }
 
@@ -167,7 +184,9 @@ public record StoreImage(
      * @return a copy with one more restore
      */
     public StoreImage restored() {
-        int count = featureLevel < FeatureLevel.CLOSED_GATES ? restores : restores + 1;
+        Restores after = featureLevel < FeatureLevel.CLOSED_GATES
+                ? restores
+                : new Restores(restores.count() + 1, lastToken, lastSequence);
         return new StoreImage(
                 appliedIndex,
                 clockNanos,
@@ -178,7 +197,7 @@ public record StoreImage(
                 ended,
                 events,
                 limits,
-                count,
+                after,
                 finishedUndated,
                 finishedOfKeyspaces);
     }

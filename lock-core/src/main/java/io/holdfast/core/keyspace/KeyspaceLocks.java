@@ -40,6 +40,15 @@ public interface KeyspaceLocks {
      */
     int restores();
 
+    /**
+     * Tells whether a grant is from such a backup. It must not answer a new request, because other clients can have got
+     * greater tokens since.
+     *
+     * @param token the token of the grant
+     * @return whether it is
+     */
+    boolean isFromBackup(long token);
+
     /** {@return the queues, for a protocol whose clients wait} */
     KeyspaceQueues queues();
 

@@ -14,6 +14,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** A request of the API and its answer. Passes the responses of the gRPC method to the thread of the connection. */
@@ -98,7 +99,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
     /** A request with one response. */
     static final class Single extends ApiExchange {
         private final Optional<String> idempotencyKey;
-        private final boolean isStrict;
+        private final Function<Message, Optional<ProblemDetails>> refusal;
         private final Executor workers;
         private final ConnectionBuffers.Account answers;
         private Optional<Message> response = Optional.empty();
@@ -108,11 +109,11 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
                 Channel client,
                 ServerMethodDefinition<?, ?> method,
                 Optional<String> idempotencyKey,
-                boolean isStrict,
+                Function<Message, Optional<ProblemDetails>> refusal,
                 Executor workers) {
             super(connection, client, method);
             this.idempotencyKey = idempotencyKey;
-            this.isStrict = isStrict;
+            this.refusal = refusal;
             this.workers = workers;
             this.answers = client.attr(HttpConnection.MEMORY).get().answers();
         }
@@ -146,7 +147,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
 
         private FullHttpResponse response(Message message) {
             String json = MessageJson.write(message);
-            return (isStrict ? StrictAnswers.refusal(message) : Optional.<ProblemDetails>empty())
+            return refusal.apply(message)
                     .map(it -> HttpConnection.response(it.status(), ProblemDetails.CONTENT_TYPE, it.json(json) + "\n"))
                     .orElseGet(() -> HttpConnection.response(HttpResponseStatus.OK, "application/json", json + "\n"));
         }

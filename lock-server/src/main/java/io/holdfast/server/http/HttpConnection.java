@@ -454,7 +454,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             return new BackupDownload(this, client, method);
         }
         Optional<String> key = IdempotencyKey.apply(route.path(), message, headers.get(IdempotencyKey.HEADER, ""));
-        return new ApiExchange.Single(this, client, method, key, form.isStrict(), site.workers());
+        return new ApiExchange.Single(
+                this,
+                client,
+                method,
+                key,
+                form.isStrict() ? StrictAnswers.of(message) : answer -> Optional.empty(),
+                site.workers());
     }
 
     private void refuseMethod(FullHttpRequest request, HttpMethod allowed) {

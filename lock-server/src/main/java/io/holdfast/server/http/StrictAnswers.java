@@ -3,6 +3,9 @@ package io.holdfast.server.http;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Message;
+import com.google.protobuf.MessageOrBuilder;
+import io.holdfast.v1.AcquireAllRequestOrBuilder;
+import io.holdfast.v1.AcquireAllResponse;
 import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.GiveUpAllResponse;
 import io.holdfast.v1.GiveUpResponse;
@@ -14,6 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Turns a refusal of the lock model into an error with status 409, for clients that check only the status. */
 final class StrictAnswers {
@@ -36,21 +40,28 @@ final class StrictAnswers {
 
     private StrictAnswers() {}
 
-    /** {@return the error for an answer; empty if the request has succeeded} */
-    static Optional<ProblemDetails> refusal(Message answer) {
-        return reason(answer)
+    /** {@return what finds the error in the answer to a request; empty if the request has succeeded} */
+    static Function<Message, Optional<ProblemDetails>> of(MessageOrBuilder request) {
+        int locks = request instanceof AcquireAllRequestOrBuilder all ? all.getWantsCount() : 0;
+        return answer -> refusal(answer, locks);
+    }
+
+    private static Optional<ProblemDetails> refusal(Message answer, int locks) {
+        return reason(answer, locks)
                 .map(reason -> new ProblemDetails(
                         HttpResponseStatus.CONFLICT,
                         reason,
                         detail(reason),
-                        reason.equals("WAITING") || reason.equals("GONE"),
+                        reason.equals("WAITING") || reason.equals("GONE") || reason.equals("PARTLY_ENDED"),
                         reason.equals("WAITING") || reason.equals("HELD"),
                         List.of(),
                         Map.of()));
     }
 
-    private static Optional<String> reason(Message answer) {
+    private static Optional<String> reason(Message answer, int locks) {
         return switch (answer) {
+            case AcquireAllResponse it
+            when it.hasGranted() && it.getGranted().getHoldsCount() < locks -> Optional.of("PARTLY_ENDED");
             case RenewSessionsResponse it -> gone(it.getGoneCount());
             case RenewLeasesResponse it ->
                 gone(it.getGoneSessionsCount()
@@ -90,6 +101,7 @@ final class StrictAnswers {
             case "OWNER_BUSY" -> "the lock was not granted, because this owner already holds it or waits for it";
             case "WAITING" -> "the lock is not granted yet; send the same request with the same Idempotency-Key again";
             case "ENDED" -> "the wait or the hold of this request has ended";
+            case "PARTLY_ENDED" -> "a lock of the set has ended; release the others, which the field answer lists";
             case "NOT_HELD" -> "the lock is not held by this owner, or not with this token";
             case "STALE", "FREE" -> "the token is not that of a present holder";
             case "GONE" -> "at least one lease has ended; the others were renewed";

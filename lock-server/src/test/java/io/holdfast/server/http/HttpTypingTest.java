@@ -14,8 +14,12 @@ import io.holdfast.server.grpc.TestDoor;
 import io.holdfast.server.health.Health;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.StatusPages;
+import io.holdfast.v1.AcquireAllRequest;
+import io.holdfast.v1.AcquireAllResponse;
+import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.Want;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -183,8 +187,23 @@ class HttpTypingTest {
                 .setWaiting(AcquireResponse.Waiting.getDefaultInstance())
                 .build();
 
-        assertThat(StrictAnswers.refusal(waiting).map(ProblemDetails::reason)).contains("WAITING");
-        assertThat(StrictAnswers.refusal(AcquireResponse.getDefaultInstance())).isPresent();
+        var refusal = StrictAnswers.of(AcquireRequest.getDefaultInstance());
+
+        assertThat(refusal.apply(waiting).map(ProblemDetails::reason)).contains("WAITING");
+        assertThat(refusal.apply(AcquireResponse.getDefaultInstance())).isPresent();
+    }
+
+    @Test
+    void the_rest_of_a_set_is_a_refusal() {
+        Want want = Want.getDefaultInstance();
+        var refusal =
+                StrictAnswers.of(AcquireAllRequest.newBuilder().addWants(want).addWants(want));
+        var answer = AcquireAllResponse.newBuilder();
+
+        answer.getGrantedBuilder().addHoldsBuilder();
+        assertThat(refusal.apply(answer.build()).map(ProblemDetails::reason)).contains("PARTLY_ENDED");
+        answer.getGrantedBuilder().addHoldsBuilder();
+        assertThat(refusal.apply(answer.build())).isEmpty();
     }
 
     private static void assertRefused(Answer answer, String reason) throws IOException {

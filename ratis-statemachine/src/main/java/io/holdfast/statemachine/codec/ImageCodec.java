@@ -151,7 +151,9 @@ public final class ImageCodec {
                 .setLastToken(store.lastToken())
                 .setLastSequence(store.lastSequence())
                 .setFeatureLevel(store.featureLevel())
-                .setRestores(store.restores())
+                .setRestores(store.restores().count())
+                .setLastTokenOfBackup(store.restores().lastToken())
+                .setLastSequenceOfBackup(store.restores().lastSequence())
                 .setFinished(memory(store.finished()))
                 .setEnded(memory(store.ended()));
         if (!store.finishedUndated().equals(StoreImage.Memory.UNUSED)) {
@@ -185,7 +187,8 @@ public final class ImageCodec {
                 memory(known(store.getEnded())),
                 events(known(store.getEvents())),
                 limits,
-                store.getRestores(),
+                new StoreImage.Restores(
+                        store.getRestores(), store.getLastTokenOfBackup(), store.getLastSequenceOfBackup()),
                 store.hasFinishedUndated() ? memory(known(store.getFinishedUndated())) : StoreImage.Memory.UNUSED,
                 store.hasFinishedOfKeyspaces()
                         ? memory(known(store.getFinishedOfKeyspaces()))
@@ -262,7 +265,8 @@ public final class ImageCodec {
                 .setLogIndex(lock.logIndex())
                 .setGrantedAtNanos(lock.grantedAtNanos())
                 .addAllRequests(requests(lock.requests()))
-                .addAllSetRequests(requests(lock.setRequests()));
+                .addAllSetRequests(requests(lock.setRequests()))
+                .setSetHash(lock.setHash());
         if (!lock.terms().equals(HoldTerms.PLAIN)) {
             out.setTerms(terms(lock.terms()));
         }
@@ -280,7 +284,8 @@ public final class ImageCodec {
                 identities(lock.getRequestsList()),
                 lock.hasTerms() ? terms(lock.getTerms()) : HoldTerms.PLAIN,
                 identities(lock.getSetRequestsList()),
-                lock.hasRevocation() ? Optional.of(revocation(known(lock.getRevocation()))) : Optional.empty());
+                lock.hasRevocation() ? Optional.of(revocation(known(lock.getRevocation()))) : Optional.empty(),
+                lock.getSetHash());
         if (!image.key().equals(key)) {
             throw new IllegalArgumentException("its key must be " + image.key());
         }

@@ -161,7 +161,16 @@ class ImageCodecProperties {
         return Combinators.combine(names(), owners(), tokens, counts(), times(), requests(), terms())
                 .flatAs((name, owner, token, index, at, requests, terms) -> Combinators.combine(ofSets, revocations)
                         .as((ofSet, revocation) -> new Image.OfLock(
-                                name, owner, token, index, at, rest(requests), terms, ofSet, revocation)));
+                                name,
+                                owner,
+                                token,
+                                index,
+                                at,
+                                rest(requests),
+                                terms,
+                                ofSet,
+                                revocation,
+                                name.value().hashCode())));
     }
 
     private static <T> List<T> rest(List<T> list) {

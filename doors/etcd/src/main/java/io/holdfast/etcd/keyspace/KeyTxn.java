@@ -64,6 +64,9 @@ final class KeyTxn {
         }
         boolean succeeds = txn.getCompareList().stream().allMatch(reads::isTrue);
         branches.add(succeeds);
+        if (!succeeds && request.restores() > 0) {
+            txn.getSuccessList().forEach(it -> refuseLeaseFromBackup(it.getRequestPut()));
+        }
         for (RequestOp operation : succeeds ? txn.getSuccessList() : txn.getFailureList()) {
             request.budget().chargeWork(1);
             if (operation.hasRequestTxn()) {
@@ -71,6 +74,13 @@ final class KeyTxn {
             } else {
                 operations.add(operation);
             }
+        }
+    }
+
+    /** Go's {@code Mutex} takes a key that exists for a new grant. One from a backup has too low a token for that. */
+    private void refuseLeaseFromBackup(PutRequest put) {
+        if (request.liveLease(put.getLease()) != null && request.usableLease(put.getLease()) == null) {
+            throw EtcdError.LEASE_NOT_FOUND.exception();
         }
     }
 

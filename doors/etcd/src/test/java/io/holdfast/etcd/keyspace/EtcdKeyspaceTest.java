@@ -227,7 +227,7 @@ class EtcdKeyspaceTest {
         assertThat(store.run(keepAlive(10), LeaseResponse.parser()).getTTL()).isZero();
         assertThat(store.run(keepAlive(11), LeaseResponse.parser()).getTTL()).isEqualTo(60);
         assertThat(store.holders("job")).hasSize(1);
-        assertThat(List.of(createIfMissing("other", 10), enqueue("job", 10, 1)))
+        assertThat(List.of(createIfMissing("other", 10), createIfMissing("job/a", 10), enqueue("job", 10, 1)))
                 .allSatisfy(it -> assertThat(store.run(it).getError()).isEqualTo(EtcdError.LEASE_NOT_FOUND.text()));
     }
 

@@ -70,6 +70,11 @@ public interface KeyHolds {
     /** {@return a fencing token, greater than all before} */
     long nextToken();
 
+    /** {@return whether the key with this token is from a backup that was restored} */
+    default boolean isFromBackup(long token) {
+        return false;
+    }
+
     /**
      * Records that a key was created, also if the same command has deleted an earlier key with this name.
      *

@@ -505,6 +505,7 @@ public final class Keyspace {
         StoredKey stored = live(name);
         if (stored != null) {
             read(key, type); // fails if the key has another type
+            stored = withCurrentToken(stored);
             StoredKey old = remember(name);
             if (canBeUndone() && old != null && isSameObject(old.value, stored.value)) {
                 stored.value = copy(stored.value);
@@ -561,11 +562,24 @@ public final class Keyspace {
             set(key, value, deadlineMillis);
             return;
         }
-        remove(name);
-        StoredKey created = new StoredKey(name, holds.nextToken(), value, deadlineMillis, share.principal());
+        takeOver(old, value, deadlineMillis);
+    }
+
+    private StoredKey takeOver(StoredKey old, StoredValue value, long deadlineMillis) {
+        remove(old.name);
+        StoredKey created = new StoredKey(old.name, holds.nextToken(), value, deadlineMillis, share.principal());
         created.timeOfDayMillis = deadlineMillis == old.deadlineMillis ? old.timeOfDayMillis : 0;
         store.insert(created);
-        markChanged(name);
+        markChanged(old.name);
+        return created;
+    }
+
+    /**
+     * Gives a key from a backup a new token before its first change. The change can be an acquire of a client that had
+     * released the lock, and others can have got greater tokens since (invariant I2).
+     */
+    private StoredKey withCurrentToken(StoredKey key) {
+        return holds.isFromBackup(key.token) ? takeOver(key, key.value, key.deadlineMillis) : key;
     }
 
     /** Creates a key, or replaces its value and deadline and keeps its token. */
@@ -584,6 +598,7 @@ public final class Keyspace {
             markChanged(name);
             events.notifications('n', "new", name).forEach(this::send);
         } else {
+            stored = withCurrentToken(stored);
             remember(name);
             stored.value = value;
             store.moveDeadline(stored, deadlineMillis);
@@ -631,7 +646,7 @@ public final class Keyspace {
             return delete(key);
         }
         remember(name);
-        store.moveDeadline(stored, deadlineMillis);
+        store.moveDeadline(withCurrentToken(stored), deadlineMillis);
         markChanged(name);
         announce('g', deadlineMillis == KeyHolds.NO_DEADLINE ? "persist" : "expire", key);
         return true;

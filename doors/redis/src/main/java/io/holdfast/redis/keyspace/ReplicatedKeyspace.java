@@ -343,6 +343,11 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         }
 
         @Override
+        public boolean isFromBackup(long token) {
+            return locks.isFromBackup(token);
+        }
+
+        @Override
         public void acquired(String name, String owner, String principal, long token, long deadlineMillis) {
             lockName(name)
                     .ifPresent(it -> locks.grant(

@@ -1,0 +1,55 @@
+package io.holdfast.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.HoldMode;
+import io.holdfast.core.model.LockName;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What is held in a backup keeps others out after a restore, but never answers a new request (invariant I2). */
+class BackupHoldsTest {
+    private static final Duration TTL = Duration.ofSeconds(30);
+
+    private TestStore store = TestStore.raised();
+
+    @Test
+    void a_session_gets_no_lock_and_no_renewal_and_its_holds_expire() {
+        TestStore.Client old = store.session(TTL);
+        old.tries("job");
+        old.tries("done");
+        store = store.fromBackup().restored();
+        TestStore.Client fresh = store.session(TTL.multipliedBy(2));
+
+        for (String name : List.of("job", "other")) {
+            assertThat(store.run(new Command.Acquire(old.owner, new LockName(name), old.request(), 0, 0, "")))
+                    .isEqualTo(new Outcome.NoSuchSession());
+        }
+        assertThat(store.run(new Command.OpenSession(old.id, store.table.clockNanos(), TTL.toNanos(), "")))
+                .isEqualTo(new Outcome.NoSuchSession());
+        assertThat(store.run(new Command.RenewSessions(List.of(old.id, fresh.id))))
+                .isEqualTo(new Outcome.SessionsRenewed(List.of(old.id)));
+        assertThat(store.run(old.releasing("done"))).isInstanceOf(Outcome.Released.class);
+        assertThat(fresh.tries("job").holds()).isFalse();
+
+        store.pass(TTL);
+        assertThat(fresh.tries("job").holds()).isTrue();
+    }
+
+    @Test
+    void the_claim_of_a_hand_off_and_a_conversion_to_the_same_mode_get_new_tokens() {
+        store.tries("handed", "A", TTL);
+        store.run(store.handingOff("handed", "A", "B", TTL));
+        long last = store.tries("kept", "A", TTL).token();
+        store = store.fromBackup();
+
+        long claimed = store.tries("handed", "B", TTL).token();
+        var converted = (Outcome.Granted) store.convert("kept", "A", HoldMode.EXCLUSIVE);
+
+        assertThat(claimed).isGreaterThan(last);
+        assertThat(converted.hold().token().value()).isGreaterThan(claimed);
+    }
+}
