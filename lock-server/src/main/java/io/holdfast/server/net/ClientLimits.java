@@ -25,6 +25,7 @@ public final class ClientLimits {
     private final Optional<Integer> maxConnections;
     private final Optional<Integer> maxRequests;
     private final LongSupplier nanoTime;
+    private final MemoryGuard memory;
     private final Map<InetAddress, Integer> connections = new ConcurrentHashMap<>();
     private final Map<String, Second> requests = new ConcurrentHashMap<>();
 
@@ -70,6 +71,7 @@ public final class ClientLimits {
         this.maxConnections = maxConnections;
         this.maxRequests = maxRequests;
         this.nanoTime = nanoTime;
+        this.memory = new MemoryGuard(MemoryGuard.ofThisJvm(), nanoTime);
         newest.set(second());
     }
 
@@ -137,6 +139,10 @@ public final class ClientLimits {
     /** {@return how often the clients of a port have reached its limits} */
     public PortCounts counts(Port port) {
         return counts.computeIfAbsent(port, it -> new PortCounts());
+    }
+
+    MemoryGuard memory() {
+        return memory;
     }
 
     private long second() {

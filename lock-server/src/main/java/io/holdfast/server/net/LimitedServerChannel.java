@@ -86,7 +86,10 @@ public class LimitedServerChannel extends NioServerSocketChannel {
             drop(socket);
             return;
         }
-        connection.config().setRecvByteBufAllocator(new ReadTurns(connection));
+        connection
+                .config()
+                .setRecvByteBufAllocator(
+                        new ReadTurns(connection, clients.memory().watch(connection)));
         connection.closeFuture().addListener(closed -> forget(socket));
         pipeline().fireChannelRead(connection);
     }

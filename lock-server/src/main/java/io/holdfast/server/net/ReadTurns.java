@@ -29,9 +29,11 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
     private static final ThreadLocal<Pass> PASS = ThreadLocal.withInitial(Pass::new);
 
     private final Channel connection;
+    private final MemoryGuard.Sender sender;
 
-    ReadTurns(Channel connection) {
+    ReadTurns(Channel connection, MemoryGuard.Sender sender) {
         this.connection = connection;
+        this.sender = sender;
         maxMessagesPerRead(MAX_READS_PER_TURN);
     }
 
@@ -105,6 +107,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
             @Override
             public void readComplete() {
                 super.readComplete();
+                sender.received(readBytes);
                 if (turnBytes == 0 || readBytes >= MIN_TURN_BYTES) {
                     Pass pass = PASS.get();
                     nextPass = turnBytes == 0 ? nextPass : pass.planTurn();

@@ -1,0 +1,161 @@
+package io.holdfast.server.net;
+
+import io.netty.channel.Channel;
+import io.netty.util.internal.PlatformDependent;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
+import java.lang.management.MemoryUsage;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.DoubleSupplier;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The last protection of a node's memory against its clients (invariant I8). Thread safe.
+ *
+ * <p>The accounts of the ports estimate, and can miss memory that a library keeps. This class measures. While memory is
+ * nearly full and still grows, it closes the connections that have sent most, at whichever port. Their clients keep
+ * their locks if they connect again.
+ */
+final class MemoryGuard {
+    private static final Logger LOG = LoggerFactory.getLogger(MemoryGuard.class);
+
+    /** G1 plans its collections so that garbage alone does not fill more than this. */
+    static final double NEARLY_FULL = 0.8;
+
+    /** Closed connections leave garbage. So further ones are closed only if memory has grown by this much. */
+    static final double GROWTH = 0.01;
+
+    /** A connection that has sent less is never closed. */
+    static final int QUIET_BYTES = 256 << 10;
+
+    static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
+
+    /** After this time, the bytes that a connection has sent count half. */
+    static final Duration HALF_LIFE = Duration.ofSeconds(30);
+
+    private final DoubleSupplier usedShare;
+    private final LongSupplier nanoTime;
+    private final Set<Sender> senders = ConcurrentHashMap.newKeySet();
+    private final AtomicLong checkedNanos;
+
+    // Guarded by this object.
+    private long halvedNanos;
+    private double closesFrom = NEARLY_FULL;
+
+    /**
+     * Creates a guard without connections.
+     *
+     * @param usedShare measures the memory, from 0 to 1
+     * @param nanoTime the monotonic clock
+     */
+    MemoryGuard(DoubleSupplier usedShare, LongSupplier nanoTime) {
+        this.usedShare = usedShare;
+        this.nanoTime = nanoTime;
+        this.halvedNanos = nanoTime.getAsLong();
+        this.checkedNanos = new AtomicLong(halvedNanos);
+    }
+
+    /** {@return what measures the heap or the direct memory of this JVM, whichever is fuller} */
+    static DoubleSupplier ofThisJvm() {
+        // Only the pools for old objects support a threshold.
+        List<MemoryPoolMXBean> heap = ManagementFactory.getMemoryPoolMXBeans().stream()
+                .filter(it -> it.getType() == MemoryType.HEAP && it.isUsageThresholdSupported())
+                .toList();
+        List<BufferPoolMXBean> direct = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+                .filter(it -> it.getName().equals("direct"))
+                .toList();
+        return () -> Math.max(
+                heap.stream().mapToDouble(MemoryGuard::usedShareOf).max().orElse(0),
+                (double) direct.stream()
+                                .mapToLong(BufferPoolMXBean::getMemoryUsed)
+                                .sum()
+                        / PlatformDependent.maxDirectMemory());
+    }
+
+    /** Other collectors than G1 let garbage fill the pool, so only what a collection has left can count. */
+    private static double usedShareOf(MemoryPoolMXBean pool) {
+        MemoryUsage usage = pool.getName().startsWith("G1") ? pool.getUsage() : pool.getCollectionUsage();
+        return usage == null || usage.getMax() <= 0 ? 0 : (double) usage.getUsed() / usage.getMax();
+    }
+
+    /** {@return what counts the bytes from a connection, until it is closed} */
+    Sender watch(Channel connection) {
+        Sender sender = new Sender(connection);
+        senders.add(sender);
+        var unused = connection.closeFuture().addListener(closed -> senders.remove(sender));
+        return sender;
+    }
+
+    /** One connection. */
+    final class Sender {
+        private final Channel connection;
+        private final AtomicLong recentBytes = new AtomicLong();
+
+        private Sender(Channel connection) {
+            this.connection = connection;
+        }
+
+        /** Reports bytes that the node has read. Only they make clients use more memory, so no thread is needed. */
+        void received(int bytes) {
+            recentBytes.addAndGet(bytes);
+            long now = nanoTime.getAsLong();
+            long checked = checkedNanos.get();
+            if (now - checked >= CHECK_INTERVAL.toNanos() && checkedNanos.compareAndSet(checked, now)) {
+                check(now);
+            }
+        }
+    }
+
+    private synchronized void check(long nowNanos) {
+        double used = usedShare.getAsDouble();
+        if (used >= closesFrom && closeLargestSenders(used)) {
+            closesFrom = used + GROWTH;
+        } else {
+            closesFrom = Math.max(NEARLY_FULL, Math.min(closesFrom, used + GROWTH));
+        }
+        if (nowNanos - halvedNanos >= HALF_LIFE.toNanos()) {
+            halvedNanos = nowNanos;
+            senders.forEach(it -> it.recentBytes.updateAndGet(bytes -> bytes / 2));
+        }
+    }
+
+    /**
+     * Closes as many as have sent half of the recent bytes, so that the cause is among them after a few rounds.
+     *
+     * @return false if all connections are quiet
+     */
+    private boolean closeLargestSenders(double used) {
+        record Sent(Sender sender, long bytes) {}
+        List<Sent> busy = senders.stream()
+                .map(it -> new Sent(it, it.recentBytes.get()))
+                .filter(it -> it.bytes >= QUIET_BYTES)
+                .sorted(Comparator.comparingLong(Sent::bytes).reversed())
+                .toList();
+        if (busy.isEmpty()) {
+            return false;
+        }
+        LOG.warn(
+                "The memory of this node is {} % full: it closes the connections that have sent most, first {}",
+                Math.round(100 * used), busy.getFirst().sender.connection.remoteAddress());
+        long rest = busy.stream().mapToLong(Sent::bytes).sum() / 2;
+        for (int i = 0; rest > 0; i++) {
+            Sender sender = busy.get(i).sender;
+            rest -= busy.get(i).bytes;
+            senders.remove(sender);
+            // Not through the handlers: HTTP/2 and TLS would wait until the client has read their last frames.
+            sender.connection
+                    .eventLoop()
+                    .execute(() -> sender.connection.unsafe().close(sender.connection.voidPromise()));
+        }
+        return true;
+    }
+}

@@ -1,0 +1,73 @@
+package io.holdfast.server.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Whatever fills the memory, the node closes the connections that have sent most before it runs out (invariant I8). */
+class MemoryGuardTest {
+    private static final int MIB = 1 << 20;
+
+    private double used;
+    private long nanos;
+    private final MemoryGuard guard = new MemoryGuard(() -> used, () -> nanos);
+    private final Map<String, EmbeddedChannel> connections = new LinkedHashMap<>();
+    private final MemoryGuard.Sender quiet = connect("quiet", MemoryGuard.QUIET_BYTES / 2);
+
+    @Test
+    void each_growth_of_nearly_full_memory_closes_the_largest_senders_but_never_a_quiet_one() {
+        connect("large", 9 * MIB);
+        connect("medium", 3 * MIB);
+        connect("small", MIB);
+
+        assertThat(closedAt(0.79)).isEmpty();
+        assertThat(closedAt(0.80)).containsExactly("large");
+        assertThat(closedAt(0.805)).containsExactly("large");
+        assertThat(closedAt(0.82)).containsExactly("large", "medium");
+        assertThat(closedAt(0.90)).containsExactly("large", "medium", "small");
+        assertThat(closedAt(0.99)).containsExactly("large", "medium", "small");
+    }
+
+    @Test
+    void a_collection_starts_the_rounds_again() {
+        connect("first", 9 * MIB);
+        connect("second", MIB);
+        assertThat(closedAt(0.95)).containsExactly("first");
+
+        assertThat(closedAt(0.3)).containsExactly("first");
+        assertThat(closedAt(0.8)).containsExactly("first", "second");
+    }
+
+    @Test
+    void recent_bytes_count_more_than_old_ones() {
+        connect("earlier", 9 * MIB);
+        for (int i = 0; i < 3; i++) {
+            nanos += MemoryGuard.HALF_LIFE.toNanos();
+            quiet.received(1);
+        }
+        connect("now", 2 * MIB);
+
+        assertThat(closedAt(0.8)).containsExactly("now");
+    }
+
+    private MemoryGuard.Sender connect(String name, int sentBytes) {
+        connections.put(name, new EmbeddedChannel());
+        MemoryGuard.Sender sender = guard.watch(connections.get(name));
+        sender.received(sentBytes);
+        return sender;
+    }
+
+    private List<String> closedAt(double usedShare) {
+        used = usedShare;
+        nanos += MemoryGuard.CHECK_INTERVAL.toNanos();
+        quiet.received(1);
+        connections.values().forEach(EmbeddedChannel::runPendingTasks);
+        return connections.keySet().stream()
+                .filter(name -> !connections.get(name).isOpen())
+                .toList();
+    }
+}
