@@ -5,6 +5,7 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.server.access.Admission;
 import io.holdfast.server.error.ApiException;
@@ -55,7 +56,9 @@ final class KeyspaceReads {
     /** Tells whether this node has applied a log index in time. */
     private record Waiter(CompletableFuture<Boolean> isApplied) {}
 
-    private record Read(Bytes command, Context admission, boolean isLinearizable, CompletableFuture<Bytes> reply) {}
+    /** The door has counted the command. It is dropped here as soon as its connection is closed. */
+    private record Read(
+            Counted<Bytes> command, Context admission, boolean isLinearizable, CompletableFuture<Bytes> reply) {}
 
     KeyspaceReads(DoorEndpoint endpoint, DoorNotifier notifier, Executor thread) {
         this.endpoint = endpoint;
@@ -129,8 +132,9 @@ final class KeyspaceReads {
         /** Adds a read, see {@link io.holdfast.door.DoorClient#read}. */
         void add(Bytes command, Context admission, boolean isLinearizable, CompletableFuture<Bytes> reply) {
             unanswered.addAndGet(isLinearizable ? 1 : 0);
+            Read read = new Read(buffers.hold(command, 0), admission, isLinearizable, reply);
             synchronized (this) {
-                waiting.add(new Read(command, admission, isLinearizable, reply));
+                waiting.add(read);
                 if (isWorking) {
                     return;
                 }
@@ -164,7 +168,9 @@ final class KeyspaceReads {
         private void takeTurn(Deque<Read> reads, boolean isUpToDate) {
             try {
                 thread.execute(() -> {
-                    answer(reads.remove(), isUpToDate);
+                    do {
+                        answer(reads.remove(), isUpToDate);
+                    } while (buffers.isClosed() && !reads.isEmpty());
                     pauseAfterLongRead();
                     if (reads.isEmpty()) {
                         startNext();
@@ -179,8 +185,9 @@ final class KeyspaceReads {
 
         private void answer(Read read, boolean isUpToDate) {
             unanswered.addAndGet(read.isLinearizable ? -1 : 0);
+            Bytes command = read.command.take().orElse(null);
             try {
-                if (isUpToDate && !buffers.isClosed() && endpoint.readTable(table -> execute(read, table))) {
+                if (isUpToDate && command != null && endpoint.readTable(table -> execute(read, command, table))) {
                     return;
                 }
             } catch (RuntimeException e) {
@@ -195,7 +202,7 @@ final class KeyspaceReads {
          *
          * @return false if the permissions of the client have changed
          */
-        private boolean execute(Read read, LockTable table) {
+        private boolean execute(Read read, Bytes command, LockTable table) {
             try {
                 var unused = Objects.requireNonNull(Admission.CURRENT.get(read.admission))
                         .confirm();
@@ -204,7 +211,7 @@ final class KeyspaceReads {
             }
             long start = endpoint.nanoTime();
             Bytes reply =
-                    table.keyspace(endpoint.door().keyspace()).query(table.clockNanos(), read.command, Budget.strict());
+                    table.keyspace(endpoint.door().keyspace()).query(table.clockNanos(), command, Budget.strict());
             readNanos = endpoint.nanoTime() - start;
             notifier.replyInLogOrder(buffers.hold(reply, reply.length()), read.reply);
             return true;

@@ -70,6 +70,9 @@ final class CallMemory implements ServerInterceptor {
     /** This much of the headers, and of a request that is only kept, belongs to the fixed cost of a call or watcher. */
     private static final int SMALL_BYTES = 1 << 10;
 
+    /** gRPC keeps each part of a request as a slice of the buffer that it has arrived in, however small the part is. */
+    private static final int MIN_PART_BYTES = 16 << 10;
+
     /** The arrays for the name or the value of a header. */
     private static final int HEADER_PART_BYTES = 24;
 
@@ -247,6 +250,7 @@ final class CallMemory implements ServerInterceptor {
         private @Nullable Counted<?> response;
         private long ofStreamedResponses;
 
+        private long arrivedBytes;
         private long lastRequestBytes;
         private boolean isCounting;
         private boolean isClosed;
@@ -303,17 +307,18 @@ final class CallMemory implements ServerInterceptor {
         }
 
         synchronized void receiving(long bytes) {
-            long total = ofIncompleteRequest + bytes;
-            if (total > CALL_BYTES && account.used().get() + total >= account.maxBytes()) {
+            arrivedBytes += bytes;
+            if (arrivedBytes > CALL_BYTES && account.used().get() + arrivedBytes >= account.maxBytes()) {
                 refuse(type.clientSendsOneMessage() ? ErrorReason.OVERLOADED : ErrorReason.OUTCOME_UNKNOWN);
             } else {
-                setIncompleteBytes(total);
+                setIncompleteBytes(ofIncompleteRequest + (bytes == 0 ? 0 : Math.max(bytes, MIN_PART_BYTES)));
             }
         }
 
         /** {@return whether the request may be handled} */
         synchronized boolean received(long bytes) {
             setIncompleteBytes(0);
+            arrivedBytes = 0;
             lastRequestBytes = bytes;
             setKeptBytes(CALL_BYTES + (type.clientSendsOneMessage() ? REQUEST_FACTOR * bytes : ofLastRequest()));
             return !isClosed;

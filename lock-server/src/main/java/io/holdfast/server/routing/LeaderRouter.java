@@ -27,9 +27,11 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -235,8 +237,12 @@ public final class LeaderRouter {
             out.onError(StatusMapper.of(e, method.getFullMethodName()));
             return;
         }
-        ignoreCancellation(out);
-        attempt(new Call<>(method, request, operation, out, false));
+        Call<Q, A> call = new Call<>(method, request, operation, out, false);
+        if (out instanceof ServerCallStreamObserver<?> client) {
+            AtomicReference<@Nullable Call<Q, A>> awaited = call.awaited;
+            client.setOnCancelHandler(() -> awaited.set(null));
+        }
+        attempt(call);
     }
 
     /**
@@ -254,19 +260,25 @@ public final class LeaderRouter {
             return;
         }
         try {
-            var unused = execute(call).whenComplete((response, failure) -> {
-                try {
-                    if (failure == null) {
-                        call.answer(Objects.requireNonNull(response));
-                    } else {
-                        failed(call, failure);
-                    }
-                } catch (RuntimeException e) {
-                    LOG.error("Cannot answer {}", call.method.getFullMethodName(), e);
-                }
-            });
+            AtomicReference<@Nullable Call<Q, A>> awaited = call.awaited;
+            var unused = execute(call).whenComplete((response, failure) -> ended(awaited.get(), response, failure));
         } catch (RuntimeException e) {
             failed(call, e);
+        }
+    }
+
+    private <Q, A> void ended(@Nullable Call<Q, A> call, @Nullable A response, @Nullable Throwable failure) {
+        if (call == null) {
+            return;
+        }
+        try {
+            if (failure == null) {
+                call.answer(Objects.requireNonNull(response));
+            } else {
+                failed(call, failure);
+            }
+        } catch (RuntimeException e) {
+            LOG.error("Cannot answer {}", call.method.getFullMethodName(), e);
         }
     }
 
@@ -365,6 +377,12 @@ public final class LeaderRouter {
         private final StreamObserver<A> out;
         final Context context = Context.current();
         private final AtomicBoolean isAnswered = new AtomicBoolean();
+
+        /**
+         * This call until its client cancels it. An operation that continues must not keep it, because its request and
+         * headers count in no account from then on (invariant I8).
+         */
+        final AtomicReference<@Nullable Call<Q, A>> awaited = new AtomicReference<>(this);
 
         Call(
                 MethodDescriptor<Q, A> method,

@@ -7,8 +7,10 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.ListValue;
 import com.google.protobuf.UnknownFieldSet;
+import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -21,8 +23,10 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
+import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.StrictRequests;
+import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.CallAnswers;
@@ -331,6 +335,26 @@ class CallMemoryTest {
     }
 
     @Test
+    void each_part_of_a_request_counts_as_much_as_the_buffer_that_it_keeps() {
+        ConnectionBuffers buffers = new ConnectionBuffers(Long.MAX_VALUE);
+        UnreadCall call = new UnreadCall();
+        call.attributes = Attributes.newBuilder()
+                .set(ClientConnectionMemory.KEY, new ClientConnectionMemory(buffers.open(() -> {}), Runnable::run))
+                .build();
+        var parts = CallMemory.incompleteRequests().newServerStreamTracer("method", new Metadata());
+        parts.filterContext(Context.ROOT).run(() -> {
+            var unused = new CallMemory(MAX_BYTES, headers -> false)
+                    .interceptCall(call, new Metadata(), (counted, headers) -> new ServerCall.Listener<>() {});
+        });
+
+        for (int i = 0; i < 100; i++) {
+            parts.inboundWireSize(1);
+        }
+
+        assertThat(buffers.bytes()).isGreaterThan(100 * 16_000);
+    }
+
+    @Test
     void a_request_counts_by_its_items_too() {
         AcquireAllRequest request = Requests.acquireAll("A")
                 .addAllWants(Collections.nCopies(10_000, Want.getDefaultInstance()))
@@ -375,6 +399,12 @@ class CallMemoryTest {
     /** A call whose end is never reported. */
     private static final class UnreadCall extends ServerCall<RenewRequest, RenewResponse> {
         ServerCall<RenewRequest, RenewResponse> counted = this;
+        Attributes attributes = Attributes.EMPTY;
+
+        @Override
+        public Attributes getAttributes() {
+            return attributes;
+        }
 
         @Override
         public void request(int messages) {}

@@ -5,20 +5,28 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ServerCalls;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.GrpcConfig;
+import io.holdfast.server.api.LocalCall;
 import io.holdfast.server.grpc.Requests;
 import io.holdfast.server.grpc.TestDoor;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.NoAnswerException.Why;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import io.holdfast.server.routing.LeaderRouter.Operation;
+import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.GetLockRequest;
@@ -28,6 +36,7 @@ import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.MemberStatus;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,6 +134,41 @@ class LeaderRouterTest {
         assertThat(failure.getStatus().getDescription()).contains("7 waiters of one lock");
         assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("LIMIT_REACHED");
         assertThat(TestDoor.infoOf(failure).getMetadataMap()).containsEntry("limit", "waiters of one lock");
+    }
+
+    @Test
+    void an_operation_that_continues_does_not_keep_the_request_of_a_cancelled_call() {
+        var peers = new PeerForwarder("n1", leader.cluster, Duration.ZERO, 1, null, DoorSecurity.NONE);
+        var router = new LeaderRouter("n1", leader.cluster, leader.store, peers, Duration.ZERO, null, null, null);
+        CompletableFuture<AcquireResponse> operation = new CompletableFuture<>();
+        List<WeakReference<Object>> requests = new ArrayList<>();
+        ServerCallHandler<AcquireRequest, AcquireResponse> handler = ServerCalls.asyncUnaryCall((request, out) -> {
+            requests.add(new WeakReference<>(request));
+            router.route(LockServiceGrpc.getAcquireMethod(), request, out, () -> Operation.write(() -> operation));
+        });
+
+        startAndCancel(ServerMethodDefinition.create(LockServiceGrpc.getAcquireMethod(), handler));
+
+        await().atMost(Duration.ofSeconds(60)).until(() -> {
+            System.gc();
+            return requests.getFirst().get() == null;
+        });
+        assertThat(operation.getNumberOfDependents()).isOne();
+    }
+
+    private static void startAndCancel(ServerMethodDefinition<AcquireRequest, AcquireResponse> method) {
+        var ignored = new LocalCall.Receiver<AcquireResponse>() {
+            @Override
+            public void onResponse(AcquireResponse response) {}
+
+            @Override
+            public void onEnd(Status status, Metadata trailers) {}
+        };
+        var call = new LocalCall<>(method, LeaderRouter.OWN_REQUEST, Attributes.EMPTY, ignored, Runnable::run);
+        call.start(
+                new Metadata(),
+                Requests.acquire("a", "A").build().toByteString().newInput());
+        call.cancel();
     }
 
     @Test
