@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
@@ -16,7 +17,9 @@ import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.EmptyResponse;
 import io.holdfast.etcd.v1.EtcdCommand;
 import io.holdfast.etcd.v1.EtcdReply;
+import io.holdfast.etcd.v1.RequestOp;
 import io.holdfast.etcd.v1.Sender;
+import io.holdfast.etcd.v1.TxnRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +64,8 @@ final class EtcdCall {
     private static final int CALL_BYTES = 1024;
 
     static final int MESSAGE_BYTES = 256;
+
+    private static final int ITEM_BYTES = 128;
 
     /** The pause before a refused command is repeated. The limit of requests starts again each second. */
     private static final int RETRY_MILLIS = 250;
@@ -318,13 +323,22 @@ final class EtcdCall {
     }
 
     void submitUntilAccepted(EtcdCommand.Builder command, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
-        submit(command, onReply, error -> {
+        submit(command, onReply, repeating(() -> submitUntilAccepted(command, onReply, onError), onError));
+    }
+
+    /** Like {@link #submitUntilAccepted}, but also a query gets a log entry. */
+    void logUntilAccepted(EtcdCommand.Builder command, Consumer<EtcdReply> onReply) {
+        execute(command.build(), Source.LOG, onReply, repeating(() -> logUntilAccepted(command, onReply), this::fail));
+    }
+
+    private Consumer<EtcdError> repeating(Runnable attempt, Consumer<EtcdError> onOtherError) {
+        return error -> {
             if (isCausedByLoad(error)) {
-                var unused = after(RETRY_MILLIS, () -> submitUntilAccepted(command, onReply, onError));
+                var unused = after(RETRY_MILLIS, attempt);
             } else {
-                onError.accept(error);
+                onOtherError.accept(error);
             }
-        });
+        };
     }
 
     /** {@return whether the limit of requests or an overloaded leader has refused a command} */
@@ -340,17 +354,8 @@ final class EtcdCall {
      */
     void submit(EtcdCommand.Builder command, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
         EtcdCommand built = command.build();
-        if (!EtcdKeyspace.isQuery(built) || connection.node().featureLevel() < FeatureLevel.CLOSED_GATES) {
-            execute(built, Source.LOG, onReply, onError);
-            return;
-        }
-        execute(built, Source.CURRENT_STATE, onReply, error -> {
-            if (error.equals(EtcdError.NEEDS_ENTRY)) {
-                execute(built, Source.LOG, onReply, onError);
-            } else {
-                onError.accept(error);
-            }
-        });
+        boolean isRead = EtcdKeyspace.isQuery(built) && connection.node().featureLevel() >= FeatureLevel.CLOSED_GATES;
+        execute(built, isRead ? Source.CURRENT_STATE : Source.LOG, onReply, onError);
     }
 
     /** Answers a query from the state of this node, which can be out of date. Needs feature level 9. */
@@ -367,22 +372,34 @@ final class EtcdCall {
 
     private void execute(EtcdCommand built, Source source, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
         DoorClient client = client();
-        long bytes = MESSAGE_BYTES + 2L * built.getSerializedSize();
-        connection.limits().add(bytes);
+        // The functions below must not refer to the command itself, so that it is dropped with its connection.
+        Counted<EtcdCommand> kept = connection
+                .limits()
+                .buffers()
+                .hold(built, MESSAGE_BYTES + 2L * built.getSerializedSize() + bytesOfItems(built.getTxn()));
         CompletableFuture<Bytes> answer = new CompletableFuture<>();
         var unused = answer.thenApply(reply -> connection.limits().buffers().offer(reply, reply.length()))
                 .whenCompleteAsync(
                         (counted, unknown) -> guarded(() -> {
-                            connection.limits().add(-bytes);
+                            Optional<EtcdCommand> command = kept.take();
                             if (unknown != null) {
                                 connection.discard(client);
                                 onError.accept(EtcdError.TIMED_OUT);
                                 return;
                             }
+                            Consumer<EtcdError> onRefusal = error -> {
+                                if (source == Source.CURRENT_STATE
+                                        && error.equals(EtcdError.NEEDS_ENTRY)
+                                        && command.isPresent()) {
+                                    execute(command.get(), Source.LOG, onReply, onError);
+                                } else {
+                                    onError.accept(error);
+                                }
+                            };
                             // If a large reply was refused, the outcome is unknown for the client.
                             counted.take()
                                     .ifPresentOrElse(
-                                            encoded -> onReply(client, reply(encoded), onReply, onError),
+                                            encoded -> onReply(client, reply(encoded), onReply, onRefusal),
                                             () -> onError.accept(EtcdError.TIMED_OUT));
                         }),
                         connection.thread());
@@ -391,6 +408,17 @@ final class EtcdCall {
         } else {
             client.read(caller -> encode(built, caller), source == Source.CURRENT_STATE, answer);
         }
+    }
+
+    /** {@return the heap for the comparisons and operations of a txn} It can be thirty times their encoding. */
+    static long bytesOfItems(TxnRequest txn) {
+        long bytes = (long) ITEM_BYTES * txn.getCompareCount();
+        for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
+            for (RequestOp operation : branch) {
+                bytes += ITEM_BYTES + (operation.hasRequestTxn() ? bytesOfItems(operation.getRequestTxn()) : 0);
+            }
+        }
+        return bytes;
     }
 
     private void onReply(DoorClient client, EtcdReply reply, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {

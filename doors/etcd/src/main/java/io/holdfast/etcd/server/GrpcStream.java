@@ -43,6 +43,9 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
     /** Leaves room for the command around a request within the limit of 100 of the keyspace's parser. */
     private static final int MAX_DEPTH = 90;
 
+    /** Trailers that have not left keep their stream in memory, also after the client has reset it. */
+    private static final int ENDED_STREAM_BYTES = 2048;
+
     private final EtcdConnection connection;
     private @Nullable EtcdCall call;
 
@@ -214,13 +217,18 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
         @Override
         public void end(@Nullable EtcdError error) {
             unread = Unpooled.EMPTY_BUFFER;
+            call = null;
             Http2Headers trailers = hasSentHeaders ? new DefaultHttp2Headers(false, 2) : headers();
             trailers.setInt(STATUS, error == null ? 0 : error.code().number());
+            String message = error == null ? "" : percentEncoded(error.text());
             if (error != null) {
-                trailers.set("grpc-message", percentEncoded(error.text()));
+                trailers.set("grpc-message", message);
             }
+            int bytes = ENDED_STREAM_BYTES + 2 * message.length();
+            connection.limits().add(bytes);
             var unused = stream.writeAndFlush(new DefaultHttp2HeadersFrame(trailers, true))
                     .addListener(sent -> {
+                        connection.limits().add(-bytes);
                         if (!haveRequestsEnded && stream.isActive()) {
                             var unusedToo = stream.writeAndFlush(new DefaultHttp2ResetFrame(Http2Error.NO_ERROR));
                         }

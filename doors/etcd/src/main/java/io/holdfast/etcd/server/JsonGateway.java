@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.holdfast.etcd.keyspace.EtcdCode;
 import io.holdfast.etcd.keyspace.EtcdError;
+import io.holdfast.etcd.v1.TxnRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -237,7 +238,7 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
             if (open.method().streamsRequests()) {
                 open.onRequest(request);
             } else if (onlyRequest == null) {
-                open.count(2L * json.length());
+                open.count(2L * json.length() + (request instanceof TxnRequest txn ? EtcdCall.bytesOfItems(txn) : 0));
                 onlyRequest = request;
             } else {
                 throw GatewayJson.invalid("the body has more than one JSON object");

@@ -106,7 +106,7 @@ final class LockCall {
 
     private void onEnqueued(EtcdReply reply, long sentNanos) {
         Turn turn = EtcdCall.parse(Turn.parser(), reply.getResponse());
-        age = turn.hasLeaseTimeNanos() ? new StateAge(sentNanos, turn.getLeaseTimeNanos()) : null;
+        noteAge(turn, sentNanos);
         queued.setLease(turn.getLease()).setCreateRevision(turn.getCreateRevision());
         mustLeave = true;
         if (call.isClosed()) {
@@ -116,7 +116,12 @@ final class LockCall {
         if (turn.getToken() == 0) {
             call.endIfNodeCannotServe();
         }
-        call.runIfOpen(() -> onAnswer(reply, sentNanos));
+        call.runIfOpen(() -> onAnswer(reply));
+    }
+
+    /** Only the reply to a log entry will do. A read has the lease time of the last entry, which can be much older. */
+    private void noteAge(Turn ofEntry, long sentNanos) {
+        age = ofEntry.hasLeaseTimeNanos() ? new StateAge(sentNanos, ofEntry.getLeaseTimeNanos()) : null;
     }
 
     private void onRefused(EtcdError error) {
@@ -128,13 +133,12 @@ final class LockCall {
     }
 
     /** An answer of the leader can have been under way for longer than the lease, for example if this node froze. */
-    private void onAnswer(EtcdReply reply, long sentNanos) {
+    private void onAnswer(EtcdReply reply) {
         Turn turn = EtcdCall.parse(Turn.parser(), reply.getResponse());
         if (turn.getToken() != 0
                 && turn.hasLeaseTimeNanos()
-                && new StateAge(sentNanos, turn.getLeaseTimeNanos())
-                        .canHaveExpired(turn, call.connection().nanoTime())) {
-            checkTurn();
+                && (age == null || age.canHaveExpired(turn, call.connection().nanoTime()))) {
+            checkTurnWithEntry();
         } else {
             onTurn(reply);
         }
@@ -189,10 +193,18 @@ final class LockCall {
 
     private void checkTurn() {
         closeWatches();
-        long sentNanos = call.connection().nanoTime();
         call.submitUntilAccepted(
+                EtcdCommand.newBuilder().setCheckTurn(queued), reply -> call.runIfOpen(() -> onAnswer(reply)));
+    }
+
+    private void checkTurnWithEntry() {
+        long sentNanos = call.connection().nanoTime();
+        call.logUntilAccepted(
                 EtcdCommand.newBuilder().setCheckTurn(queued),
-                reply -> call.runIfOpen(() -> onAnswer(reply, sentNanos)));
+                reply -> call.runIfOpen(() -> {
+                    noteAge(EtcdCall.parse(Turn.parser(), reply.getResponse()), sentNanos);
+                    onAnswer(reply);
+                }));
     }
 
     private void closeWatches() {

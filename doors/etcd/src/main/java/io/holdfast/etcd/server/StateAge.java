@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Limits how far the state of this node is behind the leader, without a message. Lease time never runs faster than real
- * time (invariant I3), so one answered command gives an upper limit for all later lease times. Clients compute the
+ * time (invariant I3), so one answered log entry gives an upper limit for all later lease times. Clients compute the
  * deadlines of their leases in the same way.
  *
  * @param sentNanos the monotonic clock of this node before it sent a command

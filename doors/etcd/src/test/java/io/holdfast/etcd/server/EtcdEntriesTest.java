@@ -22,6 +22,7 @@ import io.holdfast.etcd.v1.RequestOp;
 import io.holdfast.etcd.v1.TxnRequest;
 import io.holdfast.etcd.v1.UnlockRequest;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -107,10 +108,45 @@ class EtcdEntriesTest {
         Responses lock = client.open("lock/lock", lock(WAITER));
         await().atMost(Duration.ofSeconds(60)).until(() -> node.entries() > before);
 
-        fallBehind(5_000, () -> node.passSeconds(5));
+        node.passSeconds(5);
         thawed.complete(null);
 
         assertError(lock.next(), EtcdError.SESSION_EXPIRED);
+    }
+
+    /** The last entry is 400 ms older than the read, so the reply seems to leave 50 ms of a lease that has ended. */
+    @Test
+    void a_node_that_freezes_after_a_read_does_not_take_the_time_of_the_last_entry_for_that_of_the_read() {
+        Responses lock = waitingLock();
+        node.passMillis(1_000);
+        fallBehind(400, () -> {
+            node.nanoTime.addAndGet(TimeUnit.MILLISECONDS.toNanos(940));
+            node.beforeCommand = () -> node.beforeCommand = () -> node.passSeconds(2);
+        });
+
+        apply(delete("job/1"));
+
+        assertError(lock.next(), EtcdError.SESSION_EXPIRED);
+    }
+
+    @Test
+    void a_txn_counts_by_its_operations_until_it_is_answered() {
+        CompletableFuture<Void> answered = new CompletableFuture<>();
+        node.beforeReply = answered;
+        RequestOp tiny = RequestOp.newBuilder()
+                .setRequestRange(RangeRequest.getDefaultInstance())
+                .build();
+
+        Responses txn = client.open(
+                "kv/txn",
+                TxnRequest.newBuilder()
+                        .addAllSuccess(Collections.nCopies(5_000, tiny))
+                        .build());
+
+        await().atMost(Duration.ofSeconds(60)).until(() -> node.buffers.bytes() > 5_000 * 100);
+        answered.complete(null);
+        assertError(txn.next(), EtcdError.TOO_MANY_OPERATIONS);
+        await().atMost(Duration.ofSeconds(60)).until(() -> node.buffers.bytes() < 5_000);
     }
 
     /** The state is only 25 ms old and shows 30 ms of the lease, but the clock of the leader can be 1 % faster. */
