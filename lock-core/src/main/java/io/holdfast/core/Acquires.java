@@ -144,9 +144,6 @@ final class Acquires {
             // The client can count on the TTL that it has asked for, and its retries are compared with it.
             leases.setTtl(hold.lease, acquire.ttlNanos());
         }
-        if (state.isFromBackup(hold.token().value())) {
-            return granted(grants.convert(hold, List.of(acquire.request()), hold.terms));
-        }
         grants.setRequests(hold, List.of(acquire.request()));
         return granted(hold);
     }

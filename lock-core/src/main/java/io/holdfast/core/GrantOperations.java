@@ -57,8 +57,7 @@ final class GrantOperations {
 
     /** Grants several locks that are open to the owner, with one token for all of them. */
     HoldSet grantNow(List<RequestedLock> locks, LeaseState lease, List<RequestIdentity> requests) {
-        HoldSet set =
-                new HoldSet(requests, state.featureLevel() < FeatureLevel.CLOSED_GATES ? 0 : HoldSet.hashOf(locks));
+        HoldSet set = new HoldSet(requests, hashOf(locks));
         FencingToken token = state.nextToken();
         for (RequestedLock requested : locks) {
             Hold hold = grant(getOrCreateLock(requested), lease, token, List.of(), requested.terms());
@@ -76,12 +75,19 @@ final class GrantOperations {
     void grantKey(LockName name, LeaseState lease, FencingToken token) {
         Lock lock = state.getOrCreateLock(name, 0);
         Hold before = lock.holders.first();
+        RevocationNotice notice = null;
         if (before != null) {
+            if (state.isFromBackup(before.token().value())
+                    && before.lease.owner().equals(lease.owner())) {
+                // The same holder gets a new token, which does not cancel a revocation.
+                notice = before.notice;
+                before.notice = null;
+            }
             removeHold(before, EndReason.RELEASED);
             emitEnd(before, EndReason.RELEASED);
             removeIfUnused(before.lease);
         }
-        grant(lock, lease, token, List.of(), HoldTerms.PLAIN);
+        moveNotice(notice, grant(lock, lease, token, List.of(), HoldTerms.PLAIN));
         if (before != null) {
             leaderChanged(lock);
         }
@@ -187,8 +193,14 @@ final class GrantOperations {
         state.dirty.changed(waiter);
     }
 
-    void setRequests(HoldSet set, List<RequestIdentity> requests) {
+    private int hashOf(List<RequestedLock> locks) {
+        return state.featureLevel() < FeatureLevel.CLOSED_GATES ? 0 : HoldSet.hashOf(locks);
+    }
+
+    /** Sets the requests that a set answers. The last one has asked for these locks. */
+    void setRequests(HoldSet set, List<RequestIdentity> requests, List<RequestedLock> locks) {
         set.requests = requests;
+        set.hash = hashOf(locks);
         set.holds.forEach(state.dirty::changed);
     }
 
@@ -339,15 +351,19 @@ final class GrantOperations {
         before.notice = null;
         Lock lock = removeHold(before, EndReason.CONVERTED);
         Hold hold = newHold(lock, before.lease, state.nextToken(), requests, terms);
+        moveNotice(notice, hold);
+        state.emit(new Event.Converted(
+                lock.name, hold.lease.owner(), hold.lease.label(), before.token(), hold.token(), terms.mode()));
+        grantToWaiters(lock);
+        return hold;
+    }
+
+    private void moveNotice(@Nullable RevocationNotice notice, Hold hold) {
         if (notice != null) {
             notice.hold = hold;
             hold.notice = notice;
             state.dirty.changed(hold);
         }
-        state.emit(new Event.Converted(
-                lock.name, hold.lease.owner(), hold.lease.label(), before.token(), hold.token(), terms.mode()));
-        grantToWaiters(lock);
-        return hold;
     }
 
     /**

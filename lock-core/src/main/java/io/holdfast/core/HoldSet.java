@@ -14,8 +14,8 @@ final class HoldSet {
     /** The requests that these holds answer: the acquire that got them, and later acquires of the same session. */
     List<RequestIdentity> requests;
 
-    /** The {@link #hashOf} the locks that were granted; 0 if that was below feature level 9. */
-    final int hash;
+    /** The {@link #hashOf} the locks in the last request; 0 if that came below feature level 9. */
+    int hash;
 
     HoldSet(List<RequestIdentity> requests, int hash) {
         this.requests = requests;
@@ -29,9 +29,9 @@ final class HoldSet {
         return (int) digest.value() | 1;
     }
 
-    /** Whether a request for these locks can be a copy of the one that was granted. Some of them can have ended. */
+    /** Whether a request for these locks can be a copy of the last one. Some of them can have ended. */
     boolean wasGrantedAs(List<RequestedLock> requested) {
-        return isPartOf(requested) && (hash == 0 || hash == hashOf(requested));
+        return hash == 0 ? matches(requested) : hash == hashOf(requested) && isPartOf(requested);
     }
 
     /** Whether the set consists of exactly these locks in these modes. */

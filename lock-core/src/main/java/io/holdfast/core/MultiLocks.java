@@ -123,7 +123,7 @@ final class MultiLocks {
             return refusal.get();
         }
         if (set != null) {
-            grants.setRequests(set, requests);
+            grants.setRequests(set, requests, all.locks());
             return granted(set);
         }
         QueuedWaiter current = Objects.requireNonNull(waiter);

@@ -45,12 +45,16 @@ final class Requests {
         LeaseState.OfSession session = null;
         if (command.owner() instanceof LeaseOwner.OfSession owner) {
             session = leases.expireDueOrGet(owner.session());
-            if (session == null || (state.isFromBackup(session) && canGrant(command))) {
+            if (session == null) {
                 return new Outcome.NoSuchSession();
             }
         }
         if (state.hasDue()) {
             command.names().forEach(name -> leases.expireDue(name, command.owner()));
+        }
+        Optional<Outcome> fromBackup = refusalAfterRestore(command, session);
+        if (fromBackup.isPresent()) {
+            return fromBackup.get();
         }
         if (command instanceof Command.Acquire || command instanceof Command.AcquireAll) {
             command.names().forEach(name -> state.beforeUse("", name));
@@ -76,10 +80,31 @@ final class Requests {
         };
     }
 
-    private static boolean canGrant(Command.Once command) {
-        return command instanceof Command.Acquire
-                || command instanceof Command.AcquireAll
-                || command instanceof Command.Convert;
+    /** The owner of a session or hold {@linkplain State#isFromBackup(long) from a backup} can only release its locks. */
+    private Optional<Outcome> refusalAfterRestore(Command.Once command, LeaseState.@Nullable OfSession session) {
+        if (state.restores.count() == 0
+                || command instanceof Command.Release
+                || command instanceof Command.ReleaseAll) {
+            return Optional.empty();
+        }
+        if (session != null && state.isFromBackup(session)) {
+            return Optional.of(new Outcome.NoSuchSession());
+        }
+        for (LockName name : command.names()) {
+            Lock lock = state.lock(name);
+            Hold own = lock == null ? null : lock.holders.of(command.owner());
+            if (own != null && state.isFromBackup(own.token().value())) {
+                return Optional.of(
+                        switch (command) {
+                            case Command.Acquire it -> new Outcome.OwnerBusy(state.holder(name));
+                            case Command.AcquireAll it -> new Outcome.OwnerBusy(state.holder(name));
+                            case Command.GiveUp it -> new Outcome.Ended(EndReason.GAVE_UP, Optional.empty());
+                            case Command.GiveUpAll it -> new Outcome.Ended(EndReason.GAVE_UP, Optional.empty());
+                            default -> new Outcome.NotHeld(state.holder(name));
+                        });
+            }
+        }
+        return Optional.empty();
     }
 
     /**
@@ -122,7 +147,9 @@ final class Requests {
         leases.expireDue(command.name());
         Lock lock = state.lock(command.name());
         Hold hold = lock == null ? null : lock.holders.of(command.owner());
-        if (hold == null || !hold.hasToken(command.token())) {
+        if (hold == null
+                || !hold.hasToken(command.token())
+                || state.isFromBackup(hold.token().value())) {
             return new Outcome.NotHeld(state.holder(command.name()));
         }
         if (command.ttlNanos() != 0) {
@@ -297,7 +324,7 @@ final class Requests {
         LeaseState.OfSession targetSession = null;
         if (handOff.to() instanceof LeaseOwner.OfSession to) {
             targetSession = leases.expireDueOrGet(to.session());
-            if (targetSession == null) {
+            if (targetSession == null || state.isFromBackup(targetSession)) {
                 return finish(handOff, context, FinishedRequest.Answer.NO_SUCH_TARGET, new Outcome.NoSuchTarget());
             }
         }
@@ -357,8 +384,7 @@ final class Requests {
                     new Outcome.OtherKind(hold.name(), hold.terms.mode().capacity());
             return finish(convert, context, FinishedRequest.Answer.OTHER_KIND, otherKind);
         }
-        if (hold.terms.mode().equals(convert.mode())
-                && !state.isFromBackup(hold.token().value())) {
+        if (hold.terms.mode().equals(convert.mode())) {
             return keepMode(convert, context, hold);
         }
         int holders = Objects.requireNonNull(context.lock()).holders.size();

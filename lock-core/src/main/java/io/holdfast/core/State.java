@@ -475,15 +475,16 @@ final class State {
         return lock == null ? Optional.empty() : lock.holder(clockNanos);
     }
 
-    /** Whether a grant is from a backup. It keeps others out, but must not answer a new request (invariant I2). */
+    /**
+     * Whether a grant is from a backup. It keeps others out until it expires, but is never renewed or granted again. Its
+     * owner can have released it since, and others can have got greater tokens (invariant I2). Or the owner has got
+     * further locks that are lost now, and only a refused renewal tells it so (invariant I10).
+     */
     boolean isFromBackup(long token) {
         return token <= restores.lastToken();
     }
 
-    /**
-     * Whether a session is from a backup. It cannot be renewed and gets no lock: its client can have got locks after
-     * the backup, and only the end of the session tells it of their loss (invariant I10).
-     */
+    /** The same for a session. */
     boolean isFromBackup(LeaseState.OfSession session) {
         return session.sequence <= restores.lastSequence();
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.HoldMode;
+import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import java.time.Duration;
 import java.util.List;
@@ -40,16 +41,28 @@ class BackupHoldsTest {
     }
 
     @Test
-    void the_claim_of_a_hand_off_and_a_conversion_to_the_same_mode_get_new_tokens() {
+    void a_one_shot_owner_can_only_release_its_hold() {
         store.tries("handed", "A", TTL);
         store.run(store.handingOff("handed", "A", "B", TTL));
-        long last = store.tries("kept", "A", TTL).token();
+        Command retry = store.tries("kept", "A", TTL).command;
         store = store.fromBackup();
 
-        long claimed = store.tries("handed", "B", TTL).token();
-        var converted = (Outcome.Granted) store.convert("kept", "A", HoldMode.EXCLUSIVE);
+        assertThat(List.of(store.run(retry), store.tries("handed", "B", TTL).answer))
+                .hasOnlyElementsOfType(Outcome.OwnerBusy.class);
+        assertThat(List.of(store.renew("kept", "A"), store.convert("kept", "A", HoldMode.EXCLUSIVE)))
+                .hasOnlyElementsOfType(Outcome.NotHeld.class);
+        assertThat(store.release("kept", "A")).isInstanceOf(Outcome.Released.class);
+        assertThat(store.tries("kept", "A", TTL).holds()).isTrue();
+        assertThat(store.renew("kept", "A")).isInstanceOf(Outcome.Renewed.class);
+    }
 
-        assertThat(claimed).isGreaterThan(last);
-        assertThat(converted.hold().token().value()).isGreaterThan(claimed);
+    @Test
+    void a_session_is_no_target_of_a_hand_off() {
+        TestStore.Client old = store.session(TTL);
+        store = store.fromBackup();
+        store.tries("job", "A", TTL);
+
+        assertThat(store.run(store.handingOff("job", new LeaseOwner.OneShot("A"), old.owner, Duration.ZERO)))
+                .isEqualTo(new Outcome.NoSuchTarget());
     }
 }

@@ -215,8 +215,9 @@ final class NaiveLockService extends NaiveTransfers {
                         .allMatch(part -> it.locks().stream()
                                 .anyMatch(lock -> lock.name().equals(part.name)
                                         && lock.terms().mode().equals(part.terms.mode())));
-                boolean hasNames =
-                        mine.lockSet.grantedNames.isEmpty() || mine.lockSet.grantedNames.equals(Set.copyOf(it.names()));
+                boolean hasNames = mine.lockSet.grantedNames.isEmpty()
+                        ? mine.lockSet.isFor(it.locks())
+                        : mine.lockSet.grantedNames.equals(Set.copyOf(it.names()));
                 return !hasModes || !hasNames || (hasTtl && mine.lease.ttl != it.ttlNanos());
             }
         }
@@ -587,6 +588,10 @@ final class NaiveLockService extends NaiveTransfers {
         }
         removeConfirmed(mine.owner(), lockSet.requests);
         lockSet.requests.add(it.request());
+        if (mine.isHeld() && featureLevel >= FeatureLevel.CLOSED_GATES) {
+            lockSet.grantedNames.clear();
+            lockSet.grantedNames.addAll(it.names());
+        }
         if (!mine.isHeld()) {
             long longer = Math.max(mine.waitDeadline, waitDeadline(it.waitNanos()));
             lockSet.claims.forEach(claim -> claim.waitDeadline = longer);

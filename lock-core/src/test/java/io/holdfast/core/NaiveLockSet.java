@@ -13,7 +13,7 @@ final class NaiveLockSet {
     final List<NaiveClaim> claims = new ArrayList<>();
     final List<RequestIdentity> requests = new ArrayList<>();
 
-    /** Empty while it waits, and if it was granted below feature level 9. */
+    /** The names in the last request. Empty while it waits, and if that came below feature level 9. */
     final Set<LockName> grantedNames = new HashSet<>();
 
     boolean answers(RequestIdentity request) {

@@ -16,6 +16,7 @@ import io.holdfast.core.model.RequestedLock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -140,6 +141,27 @@ class RetryMemoryTest {
         assertThat(store.run(acquireAll(1, "a", "b", "c"))).isEqualTo(OTHER);
         assertThat(store.run(acquire(1, "a", HoldMode.EXCLUSIVE, TTL))).isEqualTo(OTHER);
         assertThat(store.run(acquireAll(1, "a", "b"))).isInstanceOf(Outcome.GrantedAll.class);
+    }
+
+    @Test
+    void a_second_request_of_a_session_for_the_rest_of_its_set_is_compared_with_its_own_locks() {
+        TestStore.Client client = store.session(TTL);
+        BiFunction<RequestIdentity, String, Outcome> acquire = (request, names) -> store.run(new Command.AcquireAll(
+                client.owner,
+                ((Command.AcquireAll) acquireAll(0, names.split(""))).locks(),
+                request,
+                0,
+                0,
+                "",
+                false,
+                ""));
+        assertThat(acquire.apply(client.request(), "xyz")).isInstanceOf(Outcome.GrantedAll.class);
+        client.release("z");
+        RequestIdentity second = client.request();
+        assertThat(acquire.apply(second, "xy")).isInstanceOf(Outcome.GrantedAll.class);
+
+        assertThat(acquire.apply(second, "xy")).isInstanceOf(Outcome.GrantedAll.class);
+        assertThat(acquire.apply(second, "xyz")).isEqualTo(OTHER);
     }
 
     @Test

@@ -250,6 +250,7 @@ class KeysAndLocksTest {
     @Test
     void a_key_from_a_backup_gets_a_new_token_at_its_first_change() {
         RedisTable restored = new RedisTable(FeatureLevel.NEWEST);
+        var revoked = new FencingToken(restored.number("HOLDFAST.LOCK", "revoked", "me", "PX", "9000"));
         restored.run("SET", "locked", "me");
         restored.run("SET", "extended", "me");
         restored.run("HSET", "counted", "me", "1");
@@ -273,5 +274,13 @@ class KeysAndLocksTest {
                     .isInstanceOf(TokenStatus.Current.class);
         }
         assertThat(restored.number("HINCRBY", "counted", "me", "1")).isEqualTo(4);
+
+        restored.apply(List.of(new Command.Revoke(
+                new LockName("revoked"), revoked, restored.request(), RedisTable.SECOND, "test", "")));
+        restored.run("PEXPIRE", "revoked", "9000");
+        restored.tick(1_000);
+        assertThat(restored.number("EXISTS", "revoked"))
+                .as("the new token keeps a revocation")
+                .isZero();
     }
 }

@@ -106,7 +106,7 @@ public sealed interface Image {
      * @param setRequests the requests for a set that this hold answers together with the others of the same token;
      *     empty if the lock was granted alone
      * @param revocation the revocation notice, if the hold is being revoked
-     * @param setHash a hash of all names that the set had at its grant; 0 if it is unknown, or there is no set
+     * @param setHash a hash of all names in the last request for the set; 0 if it is unknown, or there is no set
      */
     record OfLock(
             LockName name,
