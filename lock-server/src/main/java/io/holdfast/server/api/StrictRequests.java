@@ -244,10 +244,18 @@ public final class StrictRequests implements ServerInterceptor {
                 } else if (wireType == WireFormat.WIRETYPE_START_GROUP || wireType == WireFormat.WIRETYPE_END_GROUP) {
                     groups += wireType == WireFormat.WIRETYPE_START_GROUP ? 1 : -1;
                     unknown++;
+                } else if (field != null && hasLength && field.isPackable()) {
+                    // Each number of a packed list ends with a byte below 128.
+                    for (int rest = in.readRawVarint32(); rest > 0 && all <= MAX_FIELDS; rest--) {
+                        all += in.readRawByte() >= 0 ? 1 : 0;
+                    }
+                    if (all > MAX_FIELDS) {
+                        return;
+                    }
                 } else {
                     // Protobuf also keeps a field with a wrong wire type as an unknown one.
-                    boolean isKnown = field != null
-                            && (wireType == field.getLiteType().getWireType() || (hasLength && field.isPackable()));
+                    boolean isKnown =
+                            field != null && wireType == field.getLiteType().getWireType();
                     unknown += isKnown ? 0 : 1;
                     in.skipField(tag);
                 }

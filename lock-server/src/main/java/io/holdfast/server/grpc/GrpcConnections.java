@@ -8,6 +8,7 @@ import io.holdfast.door.OutputTurns;
 import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.net.PortCounts;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
@@ -49,10 +50,10 @@ final class GrpcConnections extends ServerTransportFilter {
             public void channelRead(ChannelHandlerContext context, Object connection) {
                 Channel client = (Channel) connection;
                 Ends ends = new Ends(client.localAddress(), client.remoteAddress());
+                ConnectionBuffers.Account account = counts.account(client, answers);
+                client.pipeline().addFirst(new UnsentFrames(account));
                 Attributes attributes = Attributes.newBuilder()
-                        .set(
-                                ClientConnectionMemory.KEY,
-                                new ClientConnectionMemory(counts.account(client, answers), eventTurns.on(client)))
+                        .set(ClientConnectionMemory.KEY, new ClientConnectionMemory(account, eventTurns.on(client)))
                         .set(NEXT_TURN, callTurns.on(client))
                         .build();
                 accepted.put(ends, attributes);
@@ -61,6 +62,39 @@ final class GrpcConnections extends ServerTransportFilter {
             }
         });
         return socket;
+    }
+
+    /**
+     * Counts the frames that a client does not read and no call knows of, such as gRPC's errors for unknown methods.
+     */
+    private static final class UnsentFrames extends ChannelDuplexHandler {
+        /** Flow control keeps responses below this, and their calls count them. */
+        private static final int USUAL_BYTES = 128 << 10;
+
+        private final ConnectionBuffers.Account account;
+        private long counted;
+
+        UnsentFrames(ConnectionBuffers.Account account) {
+            this.account = account;
+        }
+
+        @Override
+        public void flush(ChannelHandlerContext context) {
+            context.flush();
+            count(context.channel());
+        }
+
+        @Override
+        public void channelWritabilityChanged(ChannelHandlerContext context) {
+            count(context.channel());
+            context.fireChannelWritabilityChanged();
+        }
+
+        private void count(Channel client) {
+            long before = counted;
+            counted = client.isOpen() ? Math.max(0, client.bytesBeforeWritable() - USUAL_BYTES) : 0;
+            account.add(counted - before);
+        }
     }
 
     @Override

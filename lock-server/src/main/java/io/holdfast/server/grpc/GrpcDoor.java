@@ -1,6 +1,7 @@
 package io.holdfast.server.grpc;
 
 import io.grpc.BindableService;
+import io.grpc.DecompressorRegistry;
 import io.grpc.Server;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
@@ -196,6 +197,7 @@ public final class GrpcDoor {
                 .bossEventLoopGroup(acceptThread)
                 .workerEventLoopGroup(ioThreads)
                 .directExecutor()
+                .decompressorRegistry(DecompressorRegistry.getDefaultInstance().with(new BoundedGzip(), true))
                 .addStreamTracerFactory(CallMemory.incompleteRequests())
                 .maxInboundMessageSize(MAX_TRANSPORT_BYTES)
                 .maxInboundMetadataSize(MAX_HEADER_BYTES)

@@ -104,6 +104,12 @@ final class MemoryGuard {
             this.connection = connection;
         }
 
+        /** They count as sent, because a few bytes of requests can cause much output. */
+        private long unsentBytes() {
+            long bytes = connection.bytesBeforeWritable();
+            return bytes == Long.MAX_VALUE ? 0 : bytes; // it is closed
+        }
+
         /** Reports bytes that the node has read. Only they make clients use more memory, so no thread is needed. */
         void received(int bytes) {
             recentBytes.addAndGet(bytes);
@@ -136,7 +142,7 @@ final class MemoryGuard {
     private boolean closeLargestSenders(double used) {
         record Sent(Sender sender, long bytes) {}
         List<Sent> busy = senders.stream()
-                .map(it -> new Sent(it, it.recentBytes.get()))
+                .map(it -> new Sent(it, it.recentBytes.get() + it.unsentBytes()))
                 .filter(it -> it.bytes >= QUIET_BYTES)
                 .sorted(Comparator.comparingLong(Sent::bytes).reversed())
                 .toList();
@@ -151,11 +157,15 @@ final class MemoryGuard {
             Sender sender = busy.get(i).sender;
             rest -= busy.get(i).bytes;
             senders.remove(sender);
-            // Not through the handlers: HTTP/2 and TLS would wait until the client has read their last frames.
-            sender.connection
-                    .eventLoop()
-                    .execute(() -> sender.connection.unsafe().close(sender.connection.voidPromise()));
+            abort(sender.connection);
         }
         return true;
+    }
+
+    /** Closes a socket at once. The handlers for HTTP/2 and TLS would wait for its calls, or until its client reads. */
+    static void abort(Channel connection) {
+        if (connection.isRegistered()) {
+            connection.eventLoop().execute(() -> connection.unsafe().close(connection.voidPromise()));
+        }
     }
 }

@@ -21,7 +21,7 @@ public record PortCounts(LongAdder tooMany, LongAdder tooLarge, LongAdder tooSlo
     public ConnectionBuffers.Account account(Channel client, ConnectionBuffers buffers) {
         ConnectionBuffers.Account account = buffers.open(() -> {
             tooSlow.increment();
-            var unused = client.close();
+            MemoryGuard.abort(client);
         });
         var unused = client.closeFuture().addListener(closed -> account.close());
         return account;

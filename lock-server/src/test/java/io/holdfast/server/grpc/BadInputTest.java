@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.google.protobuf.ByteString;
 import com.google.rpc.BadRequest.FieldViolation;
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.CallServiceGrpc;
+import io.holdfast.v1.Calls;
 import io.holdfast.v1.CloseSessionRequest;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GiveUpRequest;
@@ -32,6 +35,9 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -319,6 +325,27 @@ class BadInputTest {
     }
 
     @Test
+    void the_numbers_of_a_packed_list_count_as_items() {
+        CompletableFuture<Status> end = new CompletableFuture<>();
+        var stream = door.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
+        stream.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        end.complete(status);
+                    }
+                },
+                new Metadata());
+
+        stream.sendMessage(Calls.newBuilder()
+                .addAllCancelled(Collections.nCopies(131_073, 1L))
+                .build());
+        stream.halfClose();
+
+        assertThat(end.join().getDescription()).contains("131072 items");
+    }
+
+    @Test
     void a_compressed_request_is_read_completely() {
         assertRefused(() -> listCompressed(500_000), "prefix", "(500000 bytes)");
     }
@@ -337,7 +364,10 @@ class BadInputTest {
         return door.locks()
                 .withCompression("gzip")
                 .listLocks(ListLocksRequest.newBuilder()
-                        .setPrefix("x".repeat(prefixBytes))
+                        .setPrefix(new Random(1)
+                                .ints(prefixBytes, 'a', 'e')
+                                .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
+                                .toString())
                         .build());
     }
 

@@ -42,6 +42,20 @@ import io.holdfast.v1.Want;
 import io.holdfast.v1.WatchRequest;
 import io.holdfast.v1.WatchResponse;
 import io.holdfast.v1.WatchServiceGrpc;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersEncoder;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Flags;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2HeadersEncoder;
+import java.io.BufferedOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -352,6 +366,53 @@ class CallMemoryTest {
         }
 
         assertThat(buffers.bytes()).isGreaterThan(100 * 16_000);
+    }
+
+    @Test
+    void a_compressed_request_cannot_be_a_large_multiple_of_its_size() {
+        var compressing = door.locks().withCompression("gzip");
+
+        assertThat(compressing.acquire(Requests.acquire("job", "A").build()).hasGranted())
+                .isTrue();
+        assertThatThrownBy(() -> compressing.acquire(large("other"))).hasMessageContaining("without compression");
+    }
+
+    /** No call knows of these errors, and the open stream would delay a graceful close for ever. */
+    @Test
+    @Tag("slow")
+    void a_connection_that_does_not_read_the_errors_for_unknown_methods_is_closed() throws Exception {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), door.door.port())) {
+            DataOutputStream out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
+            out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+            out.write(new byte[] {0, 0, 0, Http2FrameTypes.SETTINGS, 0, 0, 0, 0, 0});
+            openStream(out, 1, LockServiceGrpc.getAcquireMethod().getFullMethodName(), 0);
+
+            assertThatThrownBy(() -> {
+                        for (int stream = 3; stream < 40_000; stream += 2) {
+                            openStream(out, stream, "unknown/" + "x".repeat(7_000), Http2Flags.END_STREAM);
+                        }
+                    })
+                    .isInstanceOf(SocketException.class);
+        }
+    }
+
+    private static void openStream(DataOutputStream out, int stream, String method, int flags)
+            throws IOException, Http2Exception {
+        ByteBuf block = Unpooled.buffer();
+        new DefaultHttp2HeadersEncoder(Http2HeadersEncoder.ALWAYS_SENSITIVE)
+                .encodeHeaders(
+                        stream,
+                        new DefaultHttp2Headers()
+                                .method("POST")
+                                .scheme("http")
+                                .path("/" + method)
+                                .add("content-type", "application/grpc")
+                                .add("te", "trailers"),
+                        block);
+        out.writeInt((block.readableBytes() << 8) | Http2FrameTypes.HEADERS);
+        out.writeByte(flags | Http2Flags.END_HEADERS);
+        out.writeInt(stream);
+        block.readBytes(out, block.readableBytes());
     }
 
     @Test
