@@ -73,6 +73,9 @@ final class CallMemory implements ServerInterceptor {
     /** gRPC keeps each part of a request as a slice of the buffer that it has arrived in, however small the part is. */
     private static final int MIN_PART_BYTES = 16 << 10;
 
+    /** An error can repeat the name of the method, with three characters for each. */
+    private static final int METHOD_FACTOR = 8;
+
     /** The arrays for the name or the value of a header. */
     private static final int HEADER_PART_BYTES = 24;
 
@@ -120,11 +123,14 @@ final class CallMemory implements ServerInterceptor {
         return new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-                long bytes = 0;
+                long bytes = (long) METHOD_FACTOR * method.length();
                 for (byte[] part : InternalMetadata.serialize(headers)) {
                     bytes += HEADER_PART_BYTES + part.length;
                 }
-                return new IncompleteRequest(Math.max(0, bytes - SMALL_BYTES));
+                return new IncompleteRequest(
+                        bytes <= SMALL_BYTES
+                                ? null
+                                : GrpcConnections.accountOfPresentRead().hold(method, bytes - SMALL_BYTES));
             }
         };
     }
@@ -133,10 +139,19 @@ final class CallMemory implements ServerInterceptor {
     private static final class IncompleteRequest extends ServerStreamTracer {
         // The first call in the context is that of the stream. Calls on a stream of calls come later.
         final AtomicReference<@Nullable CountedCall<?, ?>> call = new AtomicReference<>();
-        final long ofLargeHeaders;
 
-        IncompleteRequest(long ofLargeHeaders) {
-            this.ofLargeHeaders = ofLargeHeaders;
+        /** They count until the end of the stream has left, also if the call is refused or its method is unknown. */
+        private final @Nullable Counted<?> largeHeaders;
+
+        IncompleteRequest(@Nullable Counted<?> largeHeaders) {
+            this.largeHeaders = largeHeaders;
+        }
+
+        @Override
+        public void streamClosed(Status status) {
+            if (largeHeaders != null) {
+                largeHeaders.free();
+            }
         }
 
         @Override
@@ -162,11 +177,12 @@ final class CallMemory implements ServerInterceptor {
             return new ServerCall.Listener<>() {};
         }
         IncompleteRequest incomplete = INCOMPLETE.get();
-        long ofHeaders =
-                incomplete != null && incomplete.call.compareAndSet(null, counted) ? incomplete.ofLargeHeaders : 0;
+        if (incomplete != null) {
+            incomplete.call.compareAndSet(null, counted);
+        }
         Context context = Context.current().withValue(ClientConnectionMemory.CLIENT_USES_MUCH, counted::usesMuch);
         ServerCall.Listener<Q> handler = Contexts.interceptCall(context, counted, headers, next);
-        counted.started(ofHeaders);
+        counted.started();
         return new SimpleForwardingServerCallListener<>(handler) {
             @Override
             public void onMessage(Q request) {
@@ -244,7 +260,6 @@ final class CallMemory implements ServerInterceptor {
         private long ofExecution;
 
         // What counts for the connection.
-        private long ofHeaders;
         private long ofIncompleteRequest;
         private long ofKeptCall;
         private @Nullable Counted<?> response;
@@ -299,10 +314,8 @@ final class CallMemory implements ServerInterceptor {
         /**
          * A call that is refused at once is not counted: nobody reports its end to a listener that did not exist yet.
          */
-        synchronized void started(long headerBytes) {
+        synchronized void started() {
             isCounting = !isClosed;
-            ofHeaders = isCounting ? headerBytes : 0;
-            connection.answers().add(ofHeaders);
             setKeptBytes(CALL_BYTES);
         }
 
@@ -415,8 +428,6 @@ final class CallMemory implements ServerInterceptor {
             setIncompleteBytes(0);
             setKeptBytes(0);
             setExecutionBytes(0);
-            connection.answers().add(-ofHeaders);
-            ofHeaders = 0;
             isCounting = false;
         }
 

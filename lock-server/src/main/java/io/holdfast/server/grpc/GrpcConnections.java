@@ -14,6 +14,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
 import java.net.SocketAddress;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,8 @@ final class GrpcConnections extends ServerTransportFilter {
     /** More than at other ports, because the messages are encoded already and can share a write. */
     private static final int EVENT_MESSAGES_PER_PASS = 64;
 
+    private static final ThreadLocal<ConnectionBuffers.@Nullable Account> READING = new ThreadLocal<>();
+
     private final ConnectionBuffers answers;
     private final PortCounts counts;
     private final OutputTurns callTurns = new OutputTurns(4);
@@ -41,6 +44,11 @@ final class GrpcConnections extends ServerTransportFilter {
     GrpcConnections(ConnectionBuffers answers, PortCounts counts) {
         this.answers = answers;
         this.counts = counts;
+    }
+
+    /** {@return the account of the connection that this thread is reading} gRPC names it only for known methods. */
+    static ConnectionBuffers.Account accountOfPresentRead() {
+        return Objects.requireNonNullElseGet(READING.get(), ConnectionBuffers::unlimited);
     }
 
     /** {@return the socket, whose connections now get accounts} */
@@ -76,6 +84,16 @@ final class GrpcConnections extends ServerTransportFilter {
 
         UnsentFrames(ConnectionBuffers.Account account) {
             this.account = account;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object bytes) {
+            READING.set(account);
+            try {
+                context.fireChannelRead(bytes);
+            } finally {
+                READING.remove();
+            }
         }
 
         @Override
