@@ -75,22 +75,25 @@ final class GrantOperations {
     void grantKey(LockName name, LeaseState lease, FencingToken token) {
         Lock lock = state.getOrCreateLock(name, 0);
         Hold before = lock.holders.first();
-        RevocationNotice notice = null;
         if (before != null) {
-            if (state.isFromBackup(before.token().value())
-                    && before.lease.owner().equals(lease.owner())) {
-                // The same holder gets a new token, which does not cancel a revocation.
-                notice = before.notice;
-                before.notice = null;
-            }
             removeHold(before, EndReason.RELEASED);
             emitEnd(before, EndReason.RELEASED);
             removeIfUnused(before.lease);
         }
-        moveNotice(notice, grant(lock, lease, token, List.of(), HoldTerms.PLAIN));
+        grant(lock, lease, token, List.of(), HoldTerms.PLAIN);
         if (before != null) {
             leaderChanged(lock);
         }
+    }
+
+    /** Replaces the hold of a key by one with another token. A revocation notice stays in force. */
+    void replaceToken(Hold before, FencingToken token) {
+        RevocationNotice notice = before.notice;
+        before.notice = null;
+        Lock lock = removeHold(before, EndReason.RELEASED);
+        emitEnd(before, EndReason.RELEASED);
+        moveNotice(notice, grant(lock, before.lease, token, List.of(), before.terms));
+        leaderChanged(lock);
     }
 
     private Hold grant(

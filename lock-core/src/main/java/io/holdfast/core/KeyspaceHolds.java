@@ -46,7 +46,7 @@ final class KeyspaceHolds implements KeyspaceLocks {
 
     @Override
     public boolean isFromBackup(long token) {
-        return state.isFromBackup(token);
+        return token <= state.restores.lastToken();
     }
 
     @Override
@@ -133,6 +133,14 @@ final class KeyspaceHolds implements KeyspaceLocks {
                 state.keyspaces);
         leases.add(lease);
         grants.grantKey(name, lease, token);
+    }
+
+    @Override
+    public void replaceToken(LockName name, FencingToken token) {
+        Hold hold = hold(name);
+        if (hold != null) {
+            grants.replaceToken(hold, token);
+        }
     }
 
     @Override

@@ -45,16 +45,12 @@ final class Requests {
         LeaseState.OfSession session = null;
         if (command.owner() instanceof LeaseOwner.OfSession owner) {
             session = leases.expireDueOrGet(owner.session());
-            if (session == null) {
+            if (session == null || (state.isFromBackup(session) && !isRelease(command))) {
                 return new Outcome.NoSuchSession();
             }
         }
         if (state.hasDue()) {
             command.names().forEach(name -> leases.expireDue(name, command.owner()));
-        }
-        Optional<Outcome> fromBackup = refusalAfterRestore(command, session);
-        if (fromBackup.isPresent()) {
-            return fromBackup.get();
         }
         if (command instanceof Command.Acquire || command instanceof Command.AcquireAll) {
             command.names().forEach(name -> state.beforeUse("", name));
@@ -66,6 +62,10 @@ final class Requests {
         }
         if (state.featureLevel() >= FeatureLevel.CLOSED_GATES && history.isIdInUse(command)) {
             return new Outcome.OtherRequest();
+        }
+        Optional<Outcome> fromBackup = state.restores.count() == 0 ? Optional.empty() : refusalAfterRestore(command);
+        if (fromBackup.isPresent()) {
+            return fromBackup.get();
         }
         return switch (command) {
             case Command.Acquire acquire -> acquires.acquire(acquire, context);
@@ -80,29 +80,28 @@ final class Requests {
         };
     }
 
-    /** The owner of a session or hold {@linkplain State#isFromBackup(long) from a backup} can only release its locks. */
-    private Optional<Outcome> refusalAfterRestore(Command.Once command, LeaseState.@Nullable OfSession session) {
-        if (state.restores.count() == 0
-                || command instanceof Command.Release
-                || command instanceof Command.ReleaseAll) {
-            return Optional.empty();
-        }
-        if (session != null && state.isFromBackup(session)) {
-            return Optional.of(new Outcome.NoSuchSession());
-        }
+    private static boolean isRelease(Command.Once command) {
+        return command instanceof Command.Release || command instanceof Command.ReleaseAll;
+    }
+
+    /** A one-shot owner can only release or give up what it has {@linkplain State#isFromBackup from a backup}. */
+    private Optional<Outcome> refusalAfterRestore(Command.Once command) {
+        boolean isGiveUp = command instanceof Command.GiveUp || command instanceof Command.GiveUpAll;
         for (LockName name : command.names()) {
-            Lock lock = state.lock(name);
-            Hold own = lock == null ? null : lock.holders.of(command.owner());
-            if (own != null && state.isFromBackup(own.token().value())) {
-                return Optional.of(
-                        switch (command) {
-                            case Command.Acquire it -> new Outcome.OwnerBusy(state.holder(name));
-                            case Command.AcquireAll it -> new Outcome.OwnerBusy(state.holder(name));
-                            case Command.GiveUp it -> new Outcome.Ended(EndReason.GAVE_UP, Optional.empty());
-                            case Command.GiveUpAll it -> new Outcome.Ended(EndReason.GAVE_UP, Optional.empty());
-                            default -> new Outcome.NotHeld(state.holder(name));
-                        });
+            CommandContext own = CommandContext.of(null, state.lock(name), command.owner());
+            LeaseState lease = own.hold() != null
+                    ? own.hold().lease
+                    : own.waiter() != null && !isGiveUp ? own.waiter().lease : null;
+            if (lease == null || !state.isFromBackup(lease) || isRelease(command)) {
+                continue;
             }
+            return history.refusalToRemember(command.request(), null).or(() -> {
+                if (command instanceof Command.Acquire || command instanceof Command.AcquireAll) {
+                    Outcome busy = new Outcome.OwnerBusy(state.holder(name));
+                    return Optional.of(finish(command, own, FinishedRequest.Answer.OWNER_BUSY, busy));
+                }
+                return Optional.of(isGiveUp ? gaveUp(command.request(), null) : notHeld(command, own));
+            });
         }
         return Optional.empty();
     }
@@ -147,9 +146,10 @@ final class Requests {
         leases.expireDue(command.name());
         Lock lock = state.lock(command.name());
         Hold hold = lock == null ? null : lock.holders.of(command.owner());
-        if (hold == null
-                || !hold.hasToken(command.token())
-                || state.isFromBackup(hold.token().value())) {
+        if (hold == null || !hold.hasToken(command.token())) {
+            return new Outcome.NotHeld(state.holder(command.name()));
+        }
+        if (state.isFromBackup(hold.lease)) {
             return new Outcome.NotHeld(state.holder(command.name()));
         }
         if (command.ttlNanos() != 0) {

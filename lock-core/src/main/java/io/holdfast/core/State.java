@@ -476,17 +476,13 @@ final class State {
     }
 
     /**
-     * Whether a grant is from a backup. It keeps others out until it expires, but is never renewed or granted again. Its
-     * owner can have released it since, and others can have got greater tokens (invariant I2). Or the owner has got
-     * further locks that are lost now, and only a refused renewal tells it so (invariant I10).
+     * Whether a lease is from a backup. Its holds keep others out until it expires, but it is never renewed, and they
+     * are never granted again. Its owner can have released them since, and others can have got greater tokens
+     * (invariant I2). Or it has got further locks that are lost now, and only a refused renewal tells it so (invariant
+     * I10).
      */
-    boolean isFromBackup(long token) {
-        return token <= restores.lastToken();
-    }
-
-    /** The same for a session. */
-    boolean isFromBackup(LeaseState.OfSession session) {
-        return session.sequence <= restores.lastSequence();
+    boolean isFromBackup(LeaseState lease) {
+        return lease.sequence <= restores.lastSequence();
     }
 
     StoreImage image() {

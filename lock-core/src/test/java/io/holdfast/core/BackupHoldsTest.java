@@ -57,6 +57,29 @@ class BackupHoldsTest {
     }
 
     @Test
+    void a_waiter_cannot_renew_the_lock_that_it_gets_after_the_restore() {
+        store.tries("job", "A", TTL);
+        Command waiting = store.waits("job", "B", TTL).command;
+        store = store.fromBackup();
+
+        store.release("job", "A");
+
+        assertThat(store.renew("job", "B")).isInstanceOf(Outcome.NotHeld.class);
+        assertThat(store.run(waiting)).isInstanceOf(Outcome.OwnerBusy.class);
+    }
+
+    @Test
+    void a_late_copy_of_a_refused_acquire_gets_no_lock() {
+        store.tries("job", "A", TTL);
+        store = store.fromBackup();
+        TestStore.SentAcquire refused = store.tries("job", "A", TTL);
+
+        store.release("job", "A");
+
+        assertThat(refused.again()).isInstanceOf(Outcome.OwnerBusy.class);
+    }
+
+    @Test
     void a_session_is_no_target_of_a_hand_off() {
         TestStore.Client old = store.session(TTL);
         store = store.fromBackup();

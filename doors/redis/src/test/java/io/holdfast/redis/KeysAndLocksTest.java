@@ -251,6 +251,7 @@ class KeysAndLocksTest {
     void a_key_from_a_backup_gets_a_new_token_at_its_first_change() {
         RedisTable restored = new RedisTable(FeatureLevel.NEWEST);
         var revoked = new FencingToken(restored.number("HOLDFAST.LOCK", "revoked", "me", "PX", "9000"));
+        var taken = new FencingToken(restored.number("HOLDFAST.LOCK", "taken", "worker-1", "PX", "9000"));
         restored.run("SET", "locked", "me");
         restored.run("SET", "extended", "me");
         restored.run("HSET", "counted", "me", "1");
@@ -277,8 +278,15 @@ class KeysAndLocksTest {
 
         restored.apply(List.of(new Command.Revoke(
                 new LockName("revoked"), revoked, restored.request(), RedisTable.SECOND, "test", "")));
+        restored.apply(List.of(
+                new Command.Revoke(new LockName("taken"), taken, restored.request(), RedisTable.SECOND, "test", "")));
         restored.run("PEXPIRE", "revoked", "9000");
+        restored.run("SET", "taken", "worker-2");
+        restored.restart();
         restored.tick(1_000);
+        assertThat(restored.number("EXISTS", "taken"))
+                .as("a takeover inherits no revocation")
+                .isOne();
         assertThat(restored.number("EXISTS", "revoked"))
                 .as("the new token keeps a revocation")
                 .isZero();

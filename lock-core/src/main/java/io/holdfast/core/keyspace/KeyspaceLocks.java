@@ -120,6 +120,14 @@ public interface KeyspaceLocks {
             long deadlineNanos);
 
     /**
+     * Records that the holder of a key has got a new token. Its lease and a revocation stay.
+     *
+     * @param name the lock
+     * @param token the new token
+     */
+    void replaceToken(LockName name, FencingToken token);
+
+    /**
      * Records that a key expires at another time, which can also be earlier.
      *
      * @param name the lock

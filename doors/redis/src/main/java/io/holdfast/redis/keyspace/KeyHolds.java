@@ -86,6 +86,9 @@ public interface KeyHolds {
      */
     void acquired(String name, String owner, String principal, long token, long deadlineMillis);
 
+    /** Records that the holder of a key {@linkplain #isFromBackup from a backup} has got a new token. */
+    default void tokenReplaced(String name, long token) {}
+
     /**
      * Records that a key now expires at another time.
      *

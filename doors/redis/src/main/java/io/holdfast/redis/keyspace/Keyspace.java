@@ -579,7 +579,12 @@ public final class Keyspace {
      * released the lock, and others can have got greater tokens since (invariant I2).
      */
     private StoredKey withCurrentToken(StoredKey key) {
-        return holds.isFromBackup(key.token) ? takeOver(key, key.value, key.deadlineMillis) : key;
+        if (!holds.isFromBackup(key.token)) {
+            return key;
+        }
+        StoredKey current = takeOver(key, key.value, key.deadlineMillis);
+        current.isOfSameHolder = true;
+        return current;
     }
 
     /** Creates a key, or replaces its value and deadline and keeps its token. */
@@ -903,6 +908,9 @@ public final class Keyspace {
             if (now == null && old != null) {
                 events.holdReleased(name);
                 holds.released(name, old.deadlineMillis < nowMillis);
+            } else if (now != null && old != null && now.token != old.token && now.isOfSameHolder) {
+                holds.tokenReplaced(name, now.token);
+                holds.renewed(name, now.deadlineMillis);
             } else if (now != null && (old == null || now.token != old.token)) {
                 holds.acquired(name, owner(now.value), access.principal(), now.token, now.deadlineMillis);
             } else if (now != null && old != null && now.deadlineMillis != old.deadlineMillis) {

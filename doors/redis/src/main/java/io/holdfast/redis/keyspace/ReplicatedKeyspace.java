@@ -360,6 +360,11 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         }
 
         @Override
+        public void tokenReplaced(String name, long token) {
+            lockName(name).ifPresent(it -> locks.replaceToken(it, new FencingToken(token)));
+        }
+
+        @Override
         public void renewed(String name, long deadlineMillis) {
             lockName(name).ifPresent(it -> locks.moveDeadline(it, nanos(deadlineMillis)));
         }

@@ -22,6 +22,9 @@ public final class StoredKey implements Comparable<StoredKey> {
     /** The time of day from which the deadline was computed, in ms since 1970; 0 if the client gave a duration. */
     public long timeOfDayMillis;
 
+    /** Whether the same holder had the key with another token. Not stored: it matters only for that request. */
+    public boolean isOfSameHolder;
+
     /** Revision of the keyspace at the last change of this key. */
     public long revision;
 
@@ -57,6 +60,7 @@ public final class StoredKey implements Comparable<StoredKey> {
     /** Copies the key. Both share the value. */
     public StoredKey copy() {
         StoredKey copy = new StoredKey(name, token, value, deadlineMillis, principal);
+        copy.isOfSameHolder = isOfSameHolder;
         copy.revision = revision;
         copy.timeOfDayMillis = timeOfDayMillis;
         copy.countedHeapBytes = countedHeapBytes;
