@@ -96,6 +96,12 @@ final class Requests {
                 continue;
             }
             return history.refusalToRemember(command.request(), null).or(() -> {
+                QueuedWaiter waiter = own.waiter();
+                if (waiter != null && RequestHistory.contains(waiter.requests, command.request())) {
+                    // The owner is told that this request has ended, so it must not get the lock later.
+                    grants.leaveQueue(waiter, EndReason.GAVE_UP);
+                    grants.grantToWaiters();
+                }
                 if (command instanceof Command.Acquire || command instanceof Command.AcquireAll) {
                     Outcome busy = new Outcome.OwnerBusy(state.holder(name));
                     return Optional.of(finish(command, own, FinishedRequest.Answer.OWNER_BUSY, busy));

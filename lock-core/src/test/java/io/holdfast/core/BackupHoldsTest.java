@@ -69,6 +69,17 @@ class BackupHoldsTest {
     }
 
     @Test
+    void a_waiter_whose_retry_is_refused_leaves_the_queue() {
+        store.tries("job", "A", TTL);
+        Command waiting = store.waits("job", "B", TTL).command;
+        store = store.fromBackup();
+
+        assertThat(store.run(waiting)).isInstanceOf(Outcome.OwnerBusy.class);
+
+        assertThat(store.queue("job")).isEmpty();
+    }
+
+    @Test
     void a_late_copy_of_a_refused_acquire_gets_no_lock() {
         store.tries("job", "A", TTL);
         store = store.fromBackup();
