@@ -172,7 +172,7 @@ public final class StrictRequests implements ServerInterceptor {
                 return request;
             } catch (IOException e) {
                 List<Violation> texts = new ArrayList<>();
-                findInvalidTexts(prototype.getDescriptorForType(), ByteString.copyFrom(bytes), "", texts);
+                findInvalidTexts(prototype.getDescriptorForType(), ByteString.copyFrom(bytes), "", 0, texts);
                 throw error(texts.isEmpty() ? unreadable(e) : ApiException.invalid(texts));
             }
         }
@@ -264,9 +264,14 @@ public final class StrictRequests implements ServerInterceptor {
     }
 
     /** Finds the fields whose text is not UTF-8. Protobuf reports only that there is one. */
-    private static void findInvalidTexts(Descriptor type, ByteString message, String prefix, List<Violation> found) {
+    private static void findInvalidTexts(
+            Descriptor type, ByteString message, String prefix, int depth, List<Violation> found) {
+        if (depth > MAX_DEPTH) {
+            return;
+        }
         try {
             CodedInputStream in = message.newCodedInput();
+            in.enableAliasing(true); // otherwise each level would keep a copy of the rest
             for (int tag = in.readTag(); tag != 0 && found.size() < MAX_INVALID_TEXTS; tag = in.readTag()) {
                 FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
                 boolean hasLength = WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -276,7 +281,8 @@ public final class StrictRequests implements ServerInterceptor {
                         found.add(new Violation(prefix + field.getName(), hex(text) + " (not UTF-8)", "text in UTF-8"));
                     }
                 } else if (field != null && hasLength && field.getType() == FieldDescriptor.Type.MESSAGE) {
-                    findInvalidTexts(field.getMessageType(), in.readBytes(), prefix + field.getName() + ".", found);
+                    findInvalidTexts(
+                            field.getMessageType(), in.readBytes(), prefix + field.getName() + ".", depth + 1, found);
                 } else {
                     in.skipField(tag);
                 }

@@ -10,7 +10,8 @@ import java.util.zip.GZIPInputStream;
  * and gzip could put a thousand times the work into them (invariant I8).
  */
 final class BoundedGzip implements Decompressor {
-    private static final int MAX_FACTOR = 16;
+    /** A list of similar lock names expands to about half of this. */
+    private static final int MAX_FACTOR = 64;
 
     /** Each request can have this size. */
     private static final int SMALL_BYTES = 1 << 10;

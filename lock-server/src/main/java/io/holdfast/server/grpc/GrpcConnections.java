@@ -12,6 +12,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Objects;
@@ -59,7 +60,7 @@ final class GrpcConnections extends ServerTransportFilter {
                 Channel client = (Channel) connection;
                 Ends ends = new Ends(client.localAddress(), client.remoteAddress());
                 ConnectionBuffers.Account account = counts.account(client, answers);
-                client.pipeline().addFirst(new UnsentFrames(account));
+                client.pipeline().addFirst(new OutsideCalls(account));
                 Attributes attributes = Attributes.newBuilder()
                         .set(ClientConnectionMemory.KEY, new ClientConnectionMemory(account, eventTurns.on(client)))
                         .set(NEXT_TURN, callTurns.on(client))
@@ -73,16 +74,18 @@ final class GrpcConnections extends ServerTransportFilter {
     }
 
     /**
-     * Counts the frames that a client does not read and no call knows of, such as gRPC's errors for unknown methods.
+     * Limits what a connection keeps outside its calls: frames that its client does not read, such as gRPC's errors for
+     * unknown methods, and streams that its client does not end.
      */
-    private static final class UnsentFrames extends ChannelDuplexHandler {
+    private static final class OutsideCalls extends ChannelDuplexHandler {
         /** Flow control keeps responses below this, and their calls count them. */
         private static final int USUAL_BYTES = 128 << 10;
 
         private final ConnectionBuffers.Account account;
         private long counted;
+        private boolean hasHttp2;
 
-        UnsentFrames(ConnectionBuffers.Account account) {
+        OutsideCalls(ConnectionBuffers.Account account) {
             this.account = account;
         }
 
@@ -93,6 +96,14 @@ final class GrpcConnections extends ServerTransportFilter {
                 context.fireChannelRead(bytes);
             } finally {
                 READING.remove();
+            }
+            if (!hasHttp2) {
+                // gRPC adds its handler after the first bytes, or after the handshake of TLS.
+                ChannelHandlerContext http2 = context.pipeline().context(Http2ConnectionHandler.class);
+                if (http2 != null) {
+                    hasHttp2 = true;
+                    EndedStreams.watch(http2);
+                }
             }
         }
 

@@ -34,8 +34,11 @@ final class MemoryGuard {
     /** Closed connections leave garbage. So further ones are closed only if memory has grown by this much. */
     static final double GROWTH = 0.01;
 
-    /** A connection that has sent less is never closed. */
+    /** A connection that has sent less is not closed, unless memory is {@link #CRITICAL}. */
     static final int QUIET_BYTES = 256 << 10;
+
+    /** From this share on, a sixteenth of those bytes suffices: with compressed headers, few can keep much memory. */
+    static final double CRITICAL = 0.86;
 
     static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
 
@@ -143,7 +146,7 @@ final class MemoryGuard {
         record Sent(Sender sender, long bytes) {}
         List<Sent> busy = senders.stream()
                 .map(it -> new Sent(it, it.recentBytes.get() + it.unsentBytes()))
-                .filter(it -> it.bytes >= QUIET_BYTES)
+                .filter(it -> it.bytes >= (used < CRITICAL ? QUIET_BYTES : QUIET_BYTES / 16))
                 .sorted(Comparator.comparingLong(Sent::bytes).reversed())
                 .toList();
         if (busy.isEmpty()) {

@@ -5,14 +5,20 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.ListValue;
+import com.google.protobuf.Value;
 import com.google.rpc.BadRequest.FieldViolation;
+import com.sun.management.ThreadMXBean;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
+import io.holdfast.server.api.StrictRequests;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.Calls;
@@ -33,6 +39,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
@@ -343,6 +350,35 @@ class BadInputTest {
         stream.halfClose();
 
         assertThat(end.join().getDescription()).contains("131072 items");
+    }
+
+    @Test
+    void the_search_for_invalid_texts_does_not_copy_a_request_at_each_level() {
+        ListValue nested = ListValue.newBuilder()
+                .addValues(Value.newBuilder().setStringValue("x".repeat(500_000)))
+                .build();
+        for (int i = 0; i < 60; i++) {
+            nested = ListValue.newBuilder()
+                    .addValues(Value.newBuilder().setListValue(nested))
+                    .build();
+        }
+        InputStream request = new ByteArrayInputStream(nested.toByteArray());
+        var marshaller = ProtoUtils.marshaller(ListValue.getDefaultInstance());
+        var service = ServerServiceDefinition.builder("lists")
+                .addMethod(
+                        MethodDescriptor.newBuilder(marshaller, marshaller)
+                                .setType(MethodDescriptor.MethodType.UNARY)
+                                .setFullMethodName("lists/add")
+                                .build(),
+                        (call, headers) -> null)
+                .build();
+        var method = StrictRequests.parse(service, 1 << 20, () -> {}).getMethod("lists/add");
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+
+        assertRefused(() -> method.getMethodDescriptor().parseRequest(request), "request", "nested");
+
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(25_000_000);
     }
 
     @Test

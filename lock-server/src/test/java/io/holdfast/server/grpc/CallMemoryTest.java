@@ -51,6 +51,7 @@ import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2HeadersEncoder;
 import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -374,7 +375,10 @@ class CallMemoryTest {
 
         assertThat(compressing.acquire(Requests.acquire("job", "A").build()).hasGranted())
                 .isTrue();
-        assertThatThrownBy(() -> compressing.acquire(large("other"))).hasMessageContaining("without compression");
+        assertThatThrownBy(() -> compressing.listLocks(ListLocksRequest.newBuilder()
+                        .setPrefix("x".repeat(50_000))
+                        .build()))
+                .hasMessageContaining("without compression");
     }
 
     /** No call knows of these errors, and the open stream would delay a graceful close for ever. */
@@ -382,9 +386,7 @@ class CallMemoryTest {
     @Tag("slow")
     void a_connection_that_does_not_read_the_errors_for_unknown_methods_is_closed() throws Exception {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), door.door.port())) {
-            DataOutputStream out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
-            out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-            out.write(new byte[] {0, 0, 0, Http2FrameTypes.SETTINGS, 0, 0, 0, 0, 0});
+            DataOutputStream out = startHttp2(socket);
             openStream(out, 1, LockServiceGrpc.getAcquireMethod().getFullMethodName(), 0);
 
             assertThatThrownBy(() -> {
@@ -394,6 +396,36 @@ class CallMemoryTest {
                     })
                     .isInstanceOf(SocketException.class);
         }
+    }
+
+    @Test
+    void streams_that_only_the_node_has_ended_are_reset() throws Exception {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), door.door.port())) {
+            socket.setSoTimeout(60_000);
+            DataOutputStream out = startHttp2(socket);
+            for (int i = 0; i < 4 * EndedStreams.MAX_KEPT; i++) {
+                openStream(out, 1 + 2 * i, "unknown/method", 0);
+            }
+            out.flush();
+
+            DataInputStream in = new DataInputStream(socket.getInputStream());
+            for (int resets = 0; resets < 3 * EndedStreams.MAX_KEPT; ) {
+                int lengthAndType = in.readInt();
+                in.skipNBytes(5);
+                byte[] payload = in.readNBytes(lengthAndType >>> 8);
+                if ((byte) lengthAndType == Http2FrameTypes.RST_STREAM) {
+                    assertThat(payload).as("NO_ERROR").containsOnly(0);
+                    resets++;
+                }
+            }
+        }
+    }
+
+    private static DataOutputStream startHttp2(Socket socket) throws IOException {
+        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
+        out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+        out.write(new byte[] {0, 0, 0, Http2FrameTypes.SETTINGS, 0, 0, 0, 0, 0});
+        return out;
     }
 
     private static void openStream(DataOutputStream out, int stream, String method, int flags)

@@ -16,18 +16,19 @@ class MemoryGuardTest {
     private long nanos;
     private final MemoryGuard guard = new MemoryGuard(() -> used, () -> nanos);
     private final Map<String, EmbeddedChannel> connections = new LinkedHashMap<>();
-    private final MemoryGuard.Sender quiet = connect("quiet", MemoryGuard.QUIET_BYTES / 2);
+    private final MemoryGuard.Sender quiet = connect("quiet", 1_000);
 
     @Test
     void each_growth_of_nearly_full_memory_closes_the_largest_senders_but_never_a_quiet_one() {
         connect("large", 9 * MIB);
         connect("medium", 3 * MIB);
-        connect("small", MIB);
+        connect("small", MemoryGuard.QUIET_BYTES / 2);
 
         assertThat(closedAt(0.79)).isEmpty();
         assertThat(closedAt(0.80)).containsExactly("large");
         assertThat(closedAt(0.805)).containsExactly("large");
         assertThat(closedAt(0.82)).containsExactly("large", "medium");
+        assertThat(closedAt(0.85)).containsExactly("large", "medium");
         assertThat(closedAt(0.90)).containsExactly("large", "medium", "small");
         assertThat(closedAt(0.99)).containsExactly("large", "medium", "small");
     }
