@@ -67,8 +67,9 @@ class MemoryGuardTest {
         nanos += MemoryGuard.CHECK_INTERVAL.toNanos();
         quiet.received(1);
         connections.values().forEach(EmbeddedChannel::runPendingTasks);
-        return connections.keySet().stream()
-                .filter(name -> !connections.get(name).isOpen())
+        return connections.entrySet().stream()
+                .filter(it -> !it.getValue().isOpen())
+                .map(Map.Entry::getKey)
                 .toList();
     }
 }

@@ -34,6 +34,7 @@ import io.holdfast.v1.GetLockResponse;
 import io.holdfast.v1.ListNodeStatusesRequest;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.MemberStatus;
+import io.netty.channel.DefaultEventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import java.lang.ref.WeakReference;
@@ -138,8 +139,10 @@ class LeaderRouterTest {
 
     @Test
     void an_operation_that_continues_does_not_keep_the_request_of_a_cancelled_call() {
-        var peers = new PeerForwarder("n1", leader.cluster, Duration.ZERO, 1, null, DoorSecurity.NONE);
-        var router = new LeaderRouter("n1", leader.cluster, leader.store, peers, Duration.ZERO, null, null, null);
+        var idle = new DefaultEventLoop(); // it starts a thread only for a task
+        var peers = new PeerForwarder("n1", leader.cluster, Duration.ZERO, 1, idle, DoorSecurity.NONE);
+        var router = new LeaderRouter(
+                "n1", leader.cluster, leader.store, peers, Duration.ZERO, idle, Runnable::run, Runnable::run);
         CompletableFuture<AcquireResponse> operation = new CompletableFuture<>();
         List<WeakReference<Object>> requests = new ArrayList<>();
         ServerCallHandler<AcquireRequest, AcquireResponse> handler = ServerCalls.asyncUnaryCall((request, out) -> {
