@@ -101,7 +101,7 @@ final class StrictAnswers {
             case "OWNER_BUSY" -> "the lock was not granted, because this owner already holds it or waits for it";
             case "WAITING" -> "the lock is not granted yet; send the same request with the same Idempotency-Key again";
             case "ENDED" -> "the wait or the hold of this request has ended";
-            case "PARTLY_ENDED" -> "a lock of the set has ended; release the others, which the field answer lists";
+            case "PARTLY_ENDED" -> "a lock of the set has ended; release the other locks, see the field 'answer'";
             case "NOT_HELD" -> "the lock is not held by this owner, or not with this token";
             case "STALE", "FREE" -> "the token is not that of a present holder";
             case "GONE" -> "at least one lease has ended; the others were renewed";

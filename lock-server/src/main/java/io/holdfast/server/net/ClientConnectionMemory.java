@@ -28,7 +28,7 @@ public record ClientConnectionMemory(
     public static final Metadata.Key<String> USES_MUCH =
             Metadata.Key.of("holdfast-uses-much", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Tells that about the client of the present call. */
+    /** Tells whether the client of the present call uses much memory. */
     public static final Context.Key<BooleanSupplier> CLIENT_USES_MUCH =
             Context.keyWithDefault("holdfast-uses-much", () -> false);
 

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class MemoryGuard {
     private static final Logger LOG = LoggerFactory.getLogger(MemoryGuard.class);
 
-    /** G1 plans its collections so that garbage alone does not fill more than this. */
+    /** G1 normally collects old objects before garbage fills this share of the heap. */
     static final double NEARLY_FULL = 0.8;
 
     /** Closed connections leave garbage. So further ones are closed only if memory has grown by this much. */
@@ -37,7 +37,7 @@ final class MemoryGuard {
     /** A connection that has sent less is not closed, unless memory is {@link #CRITICAL}. */
     static final int QUIET_BYTES = 256 << 10;
 
-    /** From this share on, a sixteenth of those bytes suffices: with compressed headers, few can keep much memory. */
+    /** From this share on, the threshold is 16 times lower, because a few compressed headers can use much memory. */
     static final double CRITICAL = 0.86;
 
     static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
@@ -107,13 +107,13 @@ final class MemoryGuard {
             this.connection = connection;
         }
 
-        /** They count as sent, because a few bytes of requests can cause much output. */
+        /** Output that the client has not read counts too, because a small request can cause much of it. */
         private long unsentBytes() {
             long bytes = connection.bytesBeforeWritable();
             return bytes == Long.MAX_VALUE ? 0 : bytes; // it is closed
         }
 
-        /** Reports bytes that the node has read. Only they make clients use more memory, so no thread is needed. */
+        /** Reports bytes that the node has read. Each read can start a check, so the guard needs no thread. */
         void received(int bytes) {
             recentBytes.addAndGet(bytes);
             long now = nanoTime.getAsLong();
@@ -138,7 +138,7 @@ final class MemoryGuard {
     }
 
     /**
-     * Closes as many as have sent half of the recent bytes, so that the cause is among them after a few rounds.
+     * Closes the largest senders that together have sent half of the recent bytes. A few rounds then reach the cause.
      *
      * @return false if all connections are quiet
      */
