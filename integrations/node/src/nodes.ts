@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
-import { uptime } from "node:os";
+import { hostname, uptime } from "node:os";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createSecureContext, type SecureContext } from "node:tls";
@@ -295,6 +295,7 @@ export class Nodes {
     }
     return {
       "Content-Type": "application/json",
+      "User-Agent": `Node.js process ${hostname()} ${process.pid}`.replace(/[^ -~]/g, "?"),
       ...(token && { Authorization: `Bearer ${token}` }),
       ...(this.clusterId && { "Holdfast-Cluster-Id": this.clusterId }),
     };

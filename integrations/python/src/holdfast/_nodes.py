@@ -239,6 +239,7 @@ class Nodes:
         if not re.fullmatch(r"[!-~]+" if self._token_file else r"[!-~]*", token):
             raise InvalidArgument(f"the access token {self._token_file} must be one word of printable ASCII")
         headers = {"Content-Type": "application/json", "Authorization": token and "Bearer " + token}
+        headers["User-Agent"] = re.sub(r"[^ -~]", "?", f"Python process {socket.gethostname()} {os.getpid()}")
         return {name: value for name, value in {**headers, "Holdfast-Cluster-Id": self.cluster_id}.items() if value}
 
     def _connect(self, node: int, timeout: float) -> http.client.HTTPConnection:

@@ -13,7 +13,7 @@ export function elections(root) {
     found.length > 0 && table('Elections', ['Election', 'Leader', 'Value', { text: 'Leads for', class: 'number' }, { text: 'Candidates', class: 'number' }],
       found.map(it => h('tr', { 'data-key': it.name },
         h('td', null, lockName(it.name)),
-        h('td', null, ownerName(it.holders[0].owner, it.holders[0].ownerLabel)),
+        h('td', null, ownerName(it.holders[0].owner, it.holders[0].ownerLabel, it.holders[0].origin)),
         h('td', { class: 'code' }, h('bdi', null, visible(it.holders[0].terms.value))),
         h('td', { class: 'number' }, duration(it.holders[0].heldMs)),
         h('td', { class: 'number' }, number(it.waiterCount))))),

@@ -3,7 +3,7 @@
 import { identify, may } from './access.js'
 import { get, getOrStale, post } from './api.js'
 import {
-  confirm, duration, field, h, leaseBar, live, number, ownerName, ownerText, plural, problemText, table, time, visible,
+  confirm, duration, field, h, leaseBar, live, number, originText, ownerName, ownerText, plural, problemText, table, time, visible,
 } from './ui.js'
 import { chain, deadlocks, deadlockNote, ownerKey, waitLine } from './waits.js'
 
@@ -26,11 +26,11 @@ export function lock(root, { name = '' }) {
       get('/v1/lock/history', { name, maxEvents: 500 }, { signal }).catch(problem => ({ problem })),
       may('READ') && get('/v1/waits', {}, { signal }).catch(() => ({})),
     ])
-    return { ...now, history, edges: waits.edges || [] }
+    return { ...now, history, edges: waits.edges || [], probable: waits.probableDeadlock || [] }
   }, data => page(name, data))
 }
 
-function page(name, { lock: now, history, edges, isStale }) {
+function page(name, { lock: now, history, edges, probable, isStale }) {
   const holders = now?.holders || []
   const waiters = now?.waiters || []
   const past = holds(history.events || [])
@@ -39,12 +39,14 @@ function page(name, { lock: now, history, edges, isStale }) {
   return [
     h('h1', { class: name.length > 80 ? 'lock-name long' : 'lock-name' }, h('bdi', null, visible(name))),
     h('p', { class: 'summary' }, summary(now, holders, past, isStale)),
-    deadlockNote(cycle),
+    deadlockNote(cycle, probable.some(it => it.name === name) ? probable : []),
     holders.length > 0 && [h('h2', null, holders.length > 1 ? `Holders (${number(now.holderCount)})` : 'Holder'), holderTable(name, holders, past)],
     holders.length > 0 && cycle.length === 0 && ahead.length > 0 && [
       h('h2', null, 'What the holder waits for'), h('ul', { class: 'waits' }, ahead.slice(0, 20).map(waitLine))],
     h('h2', null, now?.waiterCount ? `Queue (${number(now.waiterCount)})` : 'Queue'),
     waiters.length > 0 ? queueTable(waiters) : h('p', { class: 'quiet' }, 'No client waits for this lock.'),
+    holders.length > 0 && h('p', { class: 'more' },
+      h('a', { href: `#/clients?lock=${encodeURIComponent(name)}` }, 'Show where these clients are connected now')),
     h('h2', null, 'Earlier holders'),
     earlier(history, past),
   ]
@@ -63,7 +65,7 @@ function summary(now, holders, past, isStale) {
     const end = hold.notice
       ? ` It is being revoked and ends in ${duration(hold.notice.remainingMs)}: ${hold.notice.reason}`
       : Number(hold.remainingMs) < 9e12 && ` The lease ends at ${time(Date.now() + Number(hold.remainingMs))} unless the holder renews it.`
-    return ['Held by ', h('b', null, h('bdi', null, ownerText(hold.owner, hold.ownerLabel))), ` ${since(hold)}.`, end]
+    return ['Held by ', h('b', null, h('bdi', null, ownerText(hold.owner, hold.ownerLabel, hold.origin))), ` ${since(hold)}.`, end]
   }
   if (holders.length > 1) {
     const share = now.capacity ? `${number(now.permitsOut)} of ${number(now.capacity)} permits are taken by` : 'Shared by'
@@ -74,15 +76,18 @@ function summary(now, holders, past, isStale) {
   }
   if (isStale) return 'This node knows no holder. Without a leader, that is not certain.'
   const last = past.find(it => it.until)
-  return ['Free.', last && [' ', h('b', null, h('bdi', null, ownerText(last.owner, last.label))), ` held it until ${time(last.until)}: ${last.how}.`]]
+  return ['Free.', last && [' ', h('b', null, h('bdi', null, ownerText(last.owner, last.label, last.origin))), ` held it until ${time(last.until)}: ${last.how}.`]]
 }
+
+const client = (owner, label, origin) => h('td', { class: 'client' },
+  ownerName(owner, label), origin && h('small', null, h('bdi', null, originText(origin, label))))
 
 function holderTable(name, holders, past) {
   const canRevoke = may('REVOKE', name)
   const hasValue = holders.some(it => it.terms.value)
   return table('Holders', ['Client', 'Mode', 'Since', 'Lease', { text: 'Token', class: 'number' }, ...(hasValue ? ['Value'] : []), ...(canRevoke ? [''] : [])],
     holders.map(hold => h('tr', { 'data-key': hold.token },
-      h('td', null, ownerName(hold.owner, hold.ownerLabel)),
+      client(hold.owner, hold.ownerLabel, hold.origin),
       h('td', null, hold.terms.permits ? plural(hold.terms.permits, 'permit') : MODES[hold.terms.mode]),
       h('td', null, grantedAt(hold, past) ? time(grantedAt(hold, past)) : 'unknown'),
       h('td', null, leaseBar(hold)),
@@ -92,7 +97,7 @@ function holderTable(name, holders, past) {
 }
 
 function revoke(name, hold) {
-  const who = ownerText(hold.owner, hold.ownerLabel)
+  const who = ownerText(hold.owner, hold.ownerLabel, hold.origin)
   confirm({
     title: `Revoke the lock from ${who}?`,
     risk: `Another client can get ${visible(name)} after the grace period, while ${who} may still be working. Only a storage that checks fencing tokens refuses its late writes.`,
@@ -113,7 +118,7 @@ function revoke(name, hold) {
 const queueTable = waiters => table('Queue', [{ text: 'Place', class: 'number place' }, 'Client', 'Mode', 'Has waited', 'Gives up'],
   waiters.map((it, i) => h('tr', { 'data-key': `${ownerKey(it.owner)} ${it.logIndex}` },
     h('td', { class: 'number place' }, number(i + 1)),
-    h('td', null, ownerName(it.owner, it.ownerLabel)),
+    client(it.owner, it.ownerLabel, it.origin),
     h('td', null, it.terms.permits ? plural(it.terms.permits, 'permit') : MODES[it.terms.mode]),
     h('td', null, duration(it.waitedMs)),
     h('td', null, Number(it.waitRemainingMs) < 0 ? 'never' : `in ${duration(it.waitRemainingMs)}`))))
@@ -140,7 +145,7 @@ function holds(events) {
     if (kind === 'CONVERTED') end(event.tokenBefore, event, 'continued in another mode', 'released')
     if (kind === 'REVOKING' && open.has(token)) open.get(token).notice = event
     if (kind === 'ACQUIRED' || kind === 'HANDED_OFF' || kind === 'CONVERTED') {
-      const hold = { owner: event.owner, label: event.ownerLabel, token, from: Number(event.wallTimeMs) }
+      const hold = { owner: event.owner, label: event.ownerLabel, origin: event.origin, token, from: Number(event.wallTimeMs) }
       open.set(token, hold)
       all.push(hold)
     }
@@ -155,7 +160,7 @@ function earlier(history, past) {
     ended.length > 0
       ? [timeline(past), table('Earlier holders', ['Client', 'From', 'Until', 'Held for', 'How it ended', { text: 'Token', class: 'number' }],
         ended.slice(0, 100).map(it => h('tr', { 'data-key': it.token },
-          h('td', null, ownerName(it.owner, it.label)),
+          client(it.owner, it.label, it.origin),
           h('td', null, it.from ? time(it.from) : 'unknown'),
           h('td', null, it.until ? time(it.until) : 'unknown'),
           h('td', null, it.from && it.until ? duration(it.until - it.from) : ''),

@@ -29,7 +29,7 @@ function row(lock, index) {
   const others = lock.holderCount > 1 && h('small', null, ` and ${plural(lock.holderCount - 1, 'other')}`)
   return h('tr', { 'data-key': `lock ${lock.name}`, 'aria-rowindex': index + 2 },
     h('td', null, lockName(lock.name)),
-    h('td', null, holder ? [ownerName(holder.owner, holder.ownerLabel), others] : h('span', { class: 'quiet' }, 'nobody')),
+    h('td', null, holder ? [ownerName(holder.owner, holder.ownerLabel, holder.origin), others] : h('span', { class: 'quiet' }, 'nobody')),
     h('td', { class: 'number' }, holder && duration(holder.heldMs)),
     h('td', null, holder && leaseBar(holder)),
     h('td', { class: 'number' }, lock.waiterCount > 0 ? h('b', null, number(lock.waiterCount)) : h('span', { class: 'quiet' }, '0')),
@@ -57,7 +57,7 @@ const searchLink = text => h('a', { href: `#/locks?contains=${encodeURIComponent
 /** The locks with a text anywhere in their name, or in the id or label of a holder. */
 function search(root, text) {
   const has = value => value?.toLowerCase().includes(text.toLowerCase())
-  const isMatch = hold => has(hold.owner?.id) || has(hold.ownerLabel)
+  const isMatch = hold => has(hold.owner?.id) || has(hold.ownerLabel) || has(hold.origin?.address) || has(hold.origin?.name)
   const scan = scanner(it => has(it.name) || it.holders.some(isMatch), MOST_FOUND)
   return live(root, 2000, scan, ({ found, searched, isComplete }) => [
     toolbar(null, `${number(found.length)}${isComplete && found.length < MOST_FOUND ? '' : '+'}`),

@@ -2,6 +2,7 @@
 
 import { forgetCaller, listLocks } from './access.js'
 import { connection, setAccessToken } from './api.js'
+import { clients } from './clients.js'
 import { cluster, follow, health } from './cluster.js'
 import { elections } from './elections.js'
 import { events } from './events.js'
@@ -13,8 +14,8 @@ import { principals } from './principals.js'
 import { sessions } from './sessions.js'
 import { announce, duration, field, h, lockLink, time, update } from './ui.js'
 
-const VIEWS = { '': overview, locks, lock, sessions, elections, events, nodes, principals }
-const TITLES = { '': 'Overview', locks: 'Locks', lock: 'Lock', sessions: 'Sessions', elections: 'Elections', events: 'Events', nodes: 'Nodes', principals: 'Principals' }
+const VIEWS = { '': overview, locks, lock, sessions, clients, elections, events, nodes, principals }
+const TITLES = { '': 'Overview', locks: 'Locks', lock: 'Lock', sessions: 'Sessions', clients: 'Clients', elections: 'Elections', events: 'Events', nodes: 'Nodes', principals: 'Principals' }
 const main = document.getElementById('main')
 const search = document.getElementById('search').elements.lock
 let stop = () => {}

@@ -15,7 +15,7 @@ const LISTS = [
 export function overview(root) {
   const rankings = {}
   const render = () => update(root, sentence(),
-    scopeNote('Counts and deadlocks need the permission read for all locks.'), deadlockNote(cluster.waits || []),
+    scopeNote('Counts and deadlocks need the permission read for all locks.'), deadlockNote(cluster.waits || [], cluster.probableDeadlock),
     !isLimited() && figures(), lists(rankings), h('h2', null, 'Nodes'), nodeTable())
   cluster.addEventListener('change', render)
   const stop = repeat(900, async signal => {
@@ -62,7 +62,7 @@ function chart(label, values) {
     h('line', { x2: 120, y1: 23.5, y2: 23.5 }), h('polyline', { points: points.join(' ') }))
 }
 
-const holder = ({ holders: [first] }) => (first ? ownerText(first.owner, first.ownerLabel) : 'nobody')
+const holder = ({ holders: [first] }) => (first ? ownerText(first.owner, first.ownerLabel, first.origin) : 'nobody')
 
 function lists(rankings) {
   return h('div', { class: 'columns' }, LISTS.map(({ by, title, none, fact }) => {

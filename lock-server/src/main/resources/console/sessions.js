@@ -20,7 +20,7 @@ export function sessions(root) {
     return { all, next }
   }, ({ all, next }) => [
     h('div', { class: 'toolbar' }, h('h1', null, 'Sessions'), h('span', { class: 'count' }, `${number(all.length)}${next ? '+' : ''}`)),
-    all.length === 0 && empty('No session is open.', 'A session is one lease for many locks. Clients that take single locks need none.'),
+    all.length === 0 && empty('No session is open.', 'A session is one lease for many locks. Clients that take single locks need none. ZooKeeper sessions and etcd leases are under Clients.'),
     all.length > 0 && table('Sessions', ['Client', 'Session', { text: 'Locks', class: 'number' }, { text: 'Waits', class: 'number' }, 'Lease', 'Namespace', ''],
       all.map(it => h('tr', { 'data-key': it.handle },
         h('td', null, h('bdi', null, visible(it.ownerLabel)) || 'no name'),

@@ -114,19 +114,26 @@ export const lockLink = name => `#/lock?name=${encodeURIComponent(name)}`
 /** The name of a lock as a link. A long name is cut by the style sheet; its title has all of it. */
 export const lockName = name => h('a', { class: 'name', href: lockLink(name), title: name }, h('bdi', null, visible(name)))
 
-/** An owner: its id, unless that is random and the label says more. */
-export function ownerText(owner, label) {
+/** A UUID, an id of the Python or Node.js client, or a pseudonym. */
+const RANDOM_ID = /^([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[A-Za-z0-9+/]{22}==|hidden-[0-9a-f]{12})$/
+
+/** An owner: its id, unless that is random and the label says more. At the ports of other protocols, its address. */
+export function ownerText(owner, label, origin) {
+  if (origin && !['grpc', 'http'].includes(origin.protocol)) return visible(`${label} ${origin.address}`)
   const id = owner?.id || ''
-  const isRandom = !id || /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(id)
-  return visible((isRandom && label) || id || 'a session')
+  return visible(((!id || RANDOM_ID.test(id)) && label) || id || 'a session')
 }
 
-export function ownerName(owner, label) {
-  const main = ownerText(owner, label)
-  const more = label && main !== label ? visible(label) : ''
+export function ownerName(owner, label, origin) {
+  const main = ownerText(owner, label, origin)
+  const more = label && !main.startsWith(label) ? visible(label) : ''
   return h('span', { class: 'owner', title: [main, more].filter(Boolean).join(', ') },
     h('bdi', null, main), more && h('small', null, ' ', h('bdi', null, more)))
 }
+
+/** The connection on which a holder or waiter has requested its lock. */
+export const originText = ({ address, protocol, principal, name }, label) =>
+  visible([`${address} over ${protocol}`, principal && `principal ${principal}`, name !== label && name].filter(Boolean).join(', '))
 
 /** The remaining lease of a hold as a bar. It turns amber when the holder has not renewed for two thirds of the TTL. */
 export function leaseBar(hold) {

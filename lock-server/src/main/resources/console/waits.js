@@ -33,13 +33,16 @@ export function chain(edges, owners) {
 }
 
 export const waitLine = edge => h('li', null,
-  h('b', null, ownerText(edge.waiter, edge.waiterLabel)), ' waits for ', lockName(edge.name),
-  edge.isHolder ? ', held by ' : ', behind ', h('b', null, ownerText(edge.blocker, edge.blockerLabel)))
+  h('b', null, ownerText(edge.waiter, edge.waiterLabel, edge.waiterOrigin)), ' waits for ', lockName(edge.name),
+  edge.isHolder ? ', held by ' : ', behind ', h('b', null, ownerText(edge.blocker, edge.blockerLabel, edge.blockerOrigin)))
 
-/** Names the clients that wait for each other, if there are any. */
-export function deadlockNote(edges) {
+/** Names the clients that wait for each other, or else the processes that probably do. */
+export function deadlockNote(edges, probable = []) {
   const locked = deadlocks(edges)
-  return locked.length > 0 && h('section', { class: 'note bad' },
-    h('strong', null, 'Deadlock. '), 'These clients wait for each other and cannot continue. Revoke one of the locks:',
-    h('ul', null, locked.slice(0, 10).map(waitLine)))
+  const [title, text, cycle] = locked.length > 0
+    ? ['Deadlock. ', 'These clients wait for each other and cannot continue.', locked]
+    : ['Probable deadlock. ', 'These processes wait for each other, unless another thread of one of them releases its lock.', probable]
+  return cycle.length > 0 && h('section', { class: 'note bad' },
+    h('strong', null, title), text, ' Open a lock to find its holder. Stop that process, or else revoke the lock:',
+    h('ul', null, cycle.slice(0, 10).map(waitLine)))
 }

@@ -14,6 +14,7 @@ import io.holdfast.cli.data.RestoreCommand;
 import io.holdfast.cli.data.SnapshotCommand;
 import io.holdfast.cli.demo.DemoCommand;
 import io.holdfast.cli.doctor.DoctorCommand;
+import io.holdfast.cli.inspect.ClientsCommand;
 import io.holdfast.cli.inspect.GetCommand;
 import io.holdfast.cli.inspect.HistoryCommand;
 import io.holdfast.cli.inspect.ListCommand;
@@ -53,7 +54,6 @@ import picocli.CommandLine.ScopeType;
         scope = ScopeType.INHERIT,
         synopsisSubcommandLabel = "COMMAND",
         footer = {
-            "",
             "'holdfast help COMMAND' explains a command. Start with: holdfast up",
             "Exit codes: 0 yes, 1 no, 2 bad input, 3 no leader, 4 lease lost, 5 not allowed."
         })
@@ -81,6 +81,7 @@ final class HoldfastCommand {
             Map.entry("why", WhyCommand::new),
             Map.entry("history", HistoryCommand::new),
             Map.entry("waits", WaitsCommand::new),
+            Map.entry("clients", ClientsCommand::new),
             Map.entry("top", TopCommand::new),
             Map.entry("revoke", RevokeCommand::new),
             Map.entry("handoff", HandoffCommand::new),

@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param notice present if the lock is being revoked
  * @param ownerDescription describes the holder for people: the label; or, if a Java program has set none, its user,
  *     host, process id and name
+ * @param origin the connection that requested the lock; only in a {@link LockInfo}
  */
 public record Holder(
         String name,
@@ -33,7 +34,53 @@ public record Holder(
         Duration remaining,
         Terms terms,
         Optional<Notice> notice,
-        String ownerDescription) {
+        String ownerDescription,
+        Optional<Origin> origin) {
+    /**
+     * Creates a value without an origin.
+     *
+     * @param name see the record
+     * @param owner see the record
+     * @param isSession see the record
+     * @param ownerLabel see the record
+     * @param token see the record
+     * @param logIndex see the record
+     * @param ttl see the record
+     * @param held see the record
+     * @param remaining see the record
+     * @param terms see the record
+     * @param notice see the record
+     * @param ownerDescription see the record
+     */
+    public Holder(
+            String name,
+            String owner,
+            boolean isSession,
+            String ownerLabel,
+            long token,
+            long logIndex,
+            Duration ttl,
+            Duration held,
+            Duration remaining,
+            Terms terms,
+            Optional<Notice> notice,
+            String ownerDescription) {
+        this(
+                name,
+                owner,
+                isSession,
+                ownerLabel,
+                token,
+                logIndex,
+                ttl,
+                held,
+                remaining,
+                terms,
+                notice,
+                ownerDescription,
+                Optional.empty());
+    }
+
     /**
      * Creates a value that is described by its label.
      *

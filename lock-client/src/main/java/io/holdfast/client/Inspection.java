@@ -10,16 +10,23 @@ import io.holdfast.v1.GetPastHoldersResponse;
 import io.holdfast.v1.GetWaitRequest;
 import io.holdfast.v1.GetWaitResponse;
 import io.holdfast.v1.InspectServiceGrpc;
+import io.holdfast.v1.ListClientsRequest;
+import io.holdfast.v1.ListClientsResponse;
 import io.holdfast.v1.ListTopLocksRequest;
 import io.holdfast.v1.ListWaitsRequest;
 import io.holdfast.v1.ListWaitsResponse;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Tells why a client waits, and who held a lock earlier. Thread safe; calls block. */
 public final class Inspection {
+    private static final int MAX_PAGE = 1_000;
+
     private final Router router;
 
     Inspection(Router router) {
@@ -130,7 +137,11 @@ public final class Inspection {
                 ListWaitsRequest.getDefaultInstance(),
                 ListWaitsResponse::getHeader);
         return new WaitGraph(
-                response.getEdgesList().stream().map(ResponseReader::edge).toList(), response.getIsCut());
+                response.getEdgesList().stream().map(ResponseReader::edge).toList(),
+                response.getIsCut(),
+                response.getProbableDeadlockList().stream()
+                        .map(ResponseReader::edge)
+                        .toList());
     }
 
     /**
@@ -176,6 +187,40 @@ public final class Inspection {
      */
     public List<LockInfo> longestHeld(int most) throws InterruptedException {
         return top(ListTopLocksRequest.Ranking.HELD_LONGEST, most);
+    }
+
+    /**
+     * Lists the open connections at all ports of all members. Needs no leader. Needs the permission to read all locks,
+     * or the lock of the filter.
+     *
+     * @param filter selects the connections
+     * @param by their order
+     * @param most the maximum number of connections, at least 1; at most 1,000 unless the order is by node
+     * @return the connections of the members that answer
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public Clients clients(Clients.Filter filter, Clients.Order by, int most) throws InterruptedException {
+        ListClientsRequest.Builder request = ListClientsRequest.newBuilder()
+                .setProtocol(RequestFields.text("protocol", filter.protocol()))
+                .setPrincipal(RequestFields.text("principal", filter.principal()))
+                .setContains(RequestFields.text("contains", filter.contains()))
+                .setLock(RequestFields.text("lock", filter.lock()))
+                .setNode(RequestFields.text("node", filter.node()))
+                .setBy(ListClientsRequest.Order.valueOf(by.name()));
+        List<Clients.Connection> connections = new ArrayList<>();
+        Set<Clients.Gap> gaps = new LinkedHashSet<>();
+        ListClientsResponse page;
+        do {
+            request.setSize(by == Clients.Order.NODE ? Math.min(MAX_PAGE, most - connections.size()) : most);
+            page = router.call(InspectServiceGrpc.getListClientsMethod(), request.build());
+            page.getConnectionsList().forEach(it -> connections.add(ResponseReader.connection(it)));
+            page.getGapsList().forEach(it -> gaps.add(new Clients.Gap(it.getNode(), it.getReason())));
+            request.setPage(page.getNextPage());
+        } while (!page.getNextPage().isEmpty() && connections.size() < most);
+        List<Clients.Total> totals = page.getTotalsList().stream()
+                .map(it -> new Clients.Total(it.getProtocol(), it.getConnections(), it.getRequestsPerSecond()))
+                .toList();
+        return new Clients(connections, totals, List.copyOf(gaps));
     }
 
     private List<LockInfo> top(ListTopLocksRequest.Ranking by, int most) throws InterruptedException {

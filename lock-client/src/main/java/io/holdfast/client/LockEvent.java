@@ -28,6 +28,7 @@ import java.util.Optional;
  *     because that clock can be wrong or set back. The order of events is that of {@code logIndex}
  * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user,
  *     host, process id and name
+ * @param origin the connection that requested the lock; only in a {@link History}
  */
 public record LockEvent(
         long logIndex,
@@ -49,7 +50,77 @@ public record LockEvent(
         String reason,
         String by,
         Optional<Instant> time,
-        String ownerDescription) {
+        String ownerDescription,
+        Optional<Origin> origin) {
+    /**
+     * Creates a value without an origin.
+     *
+     * @param logIndex see the record
+     * @param number see the record
+     * @param leaseTimeNanos see the record
+     * @param kind see the record
+     * @param name see the record
+     * @param owner see the record
+     * @param isSession see the record
+     * @param ownerLabel see the record
+     * @param token see the record
+     * @param tokenBefore see the record
+     * @param mode see the record
+     * @param value see the record
+     * @param permits see the record
+     * @param permitsLeft see the record
+     * @param left see the record
+     * @param ownerBefore see the record
+     * @param reason see the record
+     * @param by see the record
+     * @param time see the record
+     * @param ownerDescription see the record
+     */
+    public LockEvent(
+            long logIndex,
+            int number,
+            long leaseTimeNanos,
+            Kind kind,
+            String name,
+            String owner,
+            boolean isSession,
+            String ownerLabel,
+            long token,
+            long tokenBefore,
+            String mode,
+            String value,
+            int permits,
+            int permitsLeft,
+            String left,
+            String ownerBefore,
+            String reason,
+            String by,
+            Optional<Instant> time,
+            String ownerDescription) {
+        this(
+                logIndex,
+                number,
+                leaseTimeNanos,
+                kind,
+                name,
+                owner,
+                isSession,
+                ownerLabel,
+                token,
+                tokenBefore,
+                mode,
+                value,
+                permits,
+                permitsLeft,
+                left,
+                ownerBefore,
+                reason,
+                by,
+                time,
+                ownerDescription,
+                Optional.empty());
+    }
+
     /**
      * Creates a value that is described by its label.
      *

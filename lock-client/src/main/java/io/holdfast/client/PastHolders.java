@@ -63,6 +63,7 @@ public sealed interface PastHolders {
      * @param acquiredAt when it was granted, by the leader's clock; empty if unknown
      * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user,
      *     host, process id and name
+     * @param origin the connection that requested the lock
      */
     record PastHold(
             String owner,
@@ -71,7 +72,30 @@ public sealed interface PastHolders {
             long token,
             Optional<Ending> ending,
             Optional<Instant> acquiredAt,
-            String ownerDescription) {
+            String ownerDescription,
+            Optional<Origin> origin) {
+        /**
+         * Creates a value without an origin.
+         *
+         * @param owner see the record
+         * @param isSession see the record
+         * @param ownerLabel see the record
+         * @param token see the record
+         * @param ending see the record
+         * @param acquiredAt see the record
+         * @param ownerDescription see the record
+         */
+        public PastHold(
+                String owner,
+                boolean isSession,
+                String ownerLabel,
+                long token,
+                Optional<Ending> ending,
+                Optional<Instant> acquiredAt,
+                String ownerDescription) {
+            this(owner, isSession, ownerLabel, token, ending, acquiredAt, ownerDescription, Optional.empty());
+        }
+
         /**
          * Creates a value that is described by its label.
          *

@@ -1,5 +1,7 @@
 package io.holdfast.client;
 
+import java.util.Optional;
+
 /**
  * A client that waits for another one.
  *
@@ -15,6 +17,8 @@ package io.holdfast.client;
  *     user, host, process id and name
  * @param blockerDescription describes the blocker for people: the label; or, if a Java program has set none, its user,
  *     host, process id and name
+ * @param waiterOrigin the connection of the waiting client; only in a {@link WaitGraph}
+ * @param blockerOrigin the connection of the blocker; only in a {@link WaitGraph}
  */
 public record WaitEdge(
         String waiter,
@@ -26,7 +30,49 @@ public record WaitEdge(
         String blockerLabel,
         boolean isHolder,
         String waiterDescription,
-        String blockerDescription) {
+        String blockerDescription,
+        Optional<Origin> waiterOrigin,
+        Optional<Origin> blockerOrigin) {
+    /**
+     * Creates a value without an origin.
+     *
+     * @param waiter see the record
+     * @param waiterIsSession see the record
+     * @param waiterLabel see the record
+     * @param name see the record
+     * @param blocker see the record
+     * @param blockerIsSession see the record
+     * @param blockerLabel see the record
+     * @param isHolder see the record
+     * @param waiterDescription see the record
+     * @param blockerDescription see the record
+     */
+    public WaitEdge(
+            String waiter,
+            boolean waiterIsSession,
+            String waiterLabel,
+            String name,
+            String blocker,
+            boolean blockerIsSession,
+            String blockerLabel,
+            boolean isHolder,
+            String waiterDescription,
+            String blockerDescription) {
+        this(
+                waiter,
+                waiterIsSession,
+                waiterLabel,
+                name,
+                blocker,
+                blockerIsSession,
+                blockerLabel,
+                isHolder,
+                waiterDescription,
+                blockerDescription,
+                Optional.empty(),
+                Optional.empty());
+    }
+
     /**
      * Creates a value that is described by its labels.
      *

@@ -7,10 +7,23 @@ import java.util.List;
  *
  * @param edges one for each pair
  * @param isCut whether there are more
+ * @param probableDeadlock a cycle of processes that have waited for each other for at least 5 s; empty if there is
+ *     none. Another thread of such a process can still release its lock
  */
-public record WaitGraph(List<WaitEdge> edges, boolean isCut) {
+public record WaitGraph(List<WaitEdge> edges, boolean isCut, List<WaitEdge> probableDeadlock) {
+    /**
+     * Creates a value without a probable deadlock.
+     *
+     * @param edges see the record
+     * @param isCut see the record
+     */
+    public WaitGraph(List<WaitEdge> edges, boolean isCut) {
+        this(edges, isCut, List.of());
+    }
+
     /** Copies the list. */
     public WaitGraph {
         edges = List.copyOf(edges);
+        probableDeadlock = List.copyOf(probableDeadlock);
     }
 }

@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param terms mode, value and lock delay that it wants
  * @param ownerDescription describes the owner for people: the label; or, if a Java program has set none, its user,
  *     host, process id and name
+ * @param origin the connection that requested the lock
  */
 public record Waiter(
         String owner,
@@ -26,7 +27,44 @@ public record Waiter(
         Optional<Duration> waitRemaining,
         Duration leaseRemaining,
         Terms terms,
-        String ownerDescription) {
+        String ownerDescription,
+        Optional<Origin> origin) {
+    /**
+     * Creates a value without an origin.
+     *
+     * @param owner see the record
+     * @param isSession see the record
+     * @param ownerLabel see the record
+     * @param logIndex see the record
+     * @param waited see the record
+     * @param waitRemaining see the record
+     * @param leaseRemaining see the record
+     * @param terms see the record
+     * @param ownerDescription see the record
+     */
+    public Waiter(
+            String owner,
+            boolean isSession,
+            String ownerLabel,
+            long logIndex,
+            Duration waited,
+            Optional<Duration> waitRemaining,
+            Duration leaseRemaining,
+            Terms terms,
+            String ownerDescription) {
+        this(
+                owner,
+                isSession,
+                ownerLabel,
+                logIndex,
+                waited,
+                waitRemaining,
+                leaseRemaining,
+                terms,
+                ownerDescription,
+                Optional.empty());
+    }
+
     /**
      * Creates a value that is described by its label.
      *

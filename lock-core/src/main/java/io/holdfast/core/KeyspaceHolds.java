@@ -35,6 +35,14 @@ final class KeyspaceHolds implements KeyspaceLocks {
     }
 
     @Override
+    public void forOtherClient(Runnable requests) {
+        var unused = state.withOrigin("", () -> {
+            requests.run();
+            return true;
+        });
+    }
+
+    @Override
     public long wallTimeMillis() {
         return state.events.wallTimeMillis();
     }
@@ -127,7 +135,7 @@ final class KeyspaceHolds implements KeyspaceLocks {
                 state.nextSequence(),
                 deadlineNanos,
                 ttl(deadlineNanos),
-                label,
+                state.labelWithOrigin(label),
                 keyspace,
                 principal,
                 state.keyspaces);

@@ -4,6 +4,7 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
@@ -134,7 +135,7 @@ final class KeyspaceRequests implements KeyspaceQueues {
             throw new IllegalArgumentException(
                     "keyspace " + keyspace + " cannot request " + name + " as " + owner + " in mode " + mode);
         }
-        LeaseState lease = newLease(owner, label, principal);
+        LeaseState lease = newLease(owner, state.labelWithOrigin(label), principal);
         RequestedLock requested =
                 new RequestedLock(name, mode instanceof HoldMode.Shared ? HoldTerms.SHARED : HoldTerms.PLAIN);
         if (lock == null || lock.isOpenTo(mode)) {
@@ -151,7 +152,7 @@ final class KeyspaceRequests implements KeyspaceQueues {
                 state.nextSequence(),
                 KeyspaceLocks.NO_DEADLINE,
                 KeyspaceLocks.NO_DEADLINE,
-                state.labels.share(label),
+                label,
                 keyspace,
                 principal,
                 state.keyspaces);
@@ -172,7 +173,9 @@ final class KeyspaceRequests implements KeyspaceQueues {
             return false;
         }
         state.lockChanges.forget(keyspace, name, from);
-        var unused = grants.handOff(hold, newLease(to, hold.lease.label(), principal), null, token);
+        String before = hold.lease.label();
+        String label = to.equals(from) ? before : state.labelWithOrigin(ClientOrigin.labelOf(before));
+        var unused = grants.handOff(hold, newLease(to, label, principal), null, token);
         return true;
     }
 

@@ -177,7 +177,8 @@ public final class LockTable {
             case Command.SetLimit set -> requests.setLimit(set);
             case Command.RaiseFeatureLevel raise ->
                 new Outcome.FeatureLevel(state.raiseFeatureLevel(raise.level(), raise.storeMib()));
-            case Command.OnKeyspace on -> keyspaces.execute(keyspaceOf(on), on, state.featureLevel());
+            case Command.OnKeyspace on ->
+                state.withOrigin(on.origin(), () -> keyspaces.execute(keyspaceOf(on), on, state.featureLevel()));
         };
     }
 

@@ -20,6 +20,7 @@ import io.holdfast.core.keyspace.LockChange;
 import io.holdfast.core.keyspace.PendingLockChanges;
 import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.keyspace.StoreShare.Use;
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.CountsByName;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FeatureLevel;
@@ -47,6 +48,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.function.LongToIntFunction;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +85,10 @@ final class State {
     final CountsByName bytesByPrincipal = new CountsByName();
 
     final SharedLabels labels = new SharedLabels();
+
+    /** The encoded {@link ClientOrigin} of the keyspace command that is being executed; otherwise empty. */
+    private String origin = "";
+
     final DeadlineHeap deadlines = new DeadlineHeap();
     final FinishedRequests finished;
     final ExpiringIdMap<SessionId, EndReason> endedSessions;
@@ -373,6 +379,22 @@ final class State {
                     other.beforeOtherProtocol(name);
                 }
             });
+        }
+    }
+
+    /** {@return the label to store for a lease that a keyspace requests now} */
+    String labelWithOrigin(String label) {
+        return labels.share(ClientOrigin.attach(label, origin));
+    }
+
+    /** Runs a part of a command whose new leases have this origin. */
+    <T> T withOrigin(String encoded, Supplier<T> work) {
+        String before = origin;
+        origin = encoded;
+        try {
+            return work.get();
+        } finally {
+            origin = before;
         }
     }
 

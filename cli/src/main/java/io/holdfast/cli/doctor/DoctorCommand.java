@@ -2,6 +2,7 @@ package io.holdfast.cli.doctor;
 
 import io.holdfast.cli.doctor.Finding.State;
 import io.holdfast.cli.options.ClientCommand;
+import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.client.ClusterStatus;
@@ -52,7 +53,7 @@ public final class DoctorCommand extends ClientCommand {
         List<Finding> findings = new ArrayList<>(new ClusterDoctor(
                         client,
                         cluster().repeated(),
-                        cluster().isLocal(),
+                        cluster().isLocal() || ClientOptions.isStartedByUp(status),
                         cluster().certificateExpires())
                 .check(status));
         cluster().authorityFile().flatMap(AuthorityCheck::check).ifPresent(findings::add);

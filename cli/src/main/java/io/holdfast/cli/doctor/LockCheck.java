@@ -3,6 +3,7 @@ package io.holdfast.cli.doctor;
 import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.ShellWords;
+import io.holdfast.cli.output.WaitCycle;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /** Finds a deadlock, or else the locks that are held longest while others wait for them. */
 final class LockCheck {
@@ -34,9 +36,9 @@ final class LockCheck {
     Finding check() throws InterruptedException {
         try {
             WaitGraph graph = client.inspect().waits();
-            List<WaitEdge> cycle = WaitCycle.in(graph.edges());
-            if (!cycle.isEmpty()) {
-                return deadlock(cycle);
+            Optional<WaitCycle> cycle = WaitCycle.of(graph);
+            if (cycle.isPresent()) {
+                return deadlock(cycle.get());
             }
             List<String> names =
                     graph.edges().stream().map(WaitEdge::name).distinct().toList();
@@ -86,16 +88,17 @@ final class LockCheck {
         String waiting = lock.waiterCount() == 1
                 ? "1 client has waited for " + Durations.text(longest)
                 : lock.waiterCount() + " clients wait, the first for " + Durations.text(longest);
-        return InvisibleCharacters.showName(lock.name()) + " is held by " + InvisibleCharacters.escape(owner) + " for "
-                + Durations.text(holder.held()) + "; " + waiting;
+        return InvisibleCharacters.showName(lock.name()) + " is held by "
+                + InvisibleCharacters.escape(owner) + " for "
+                + Durations.text(holder.held()) + "; " + waiting + LockText.at("; the holder is at ", holder.origin());
     }
 
-    private Finding deadlock(List<WaitEdge> cycle) {
-        List<String> messages = new ArrayList<>();
-        messages.add("deadlock: these clients wait for each other until one of them releases a lock or gives up");
-        cycle.forEach(edge -> messages.add(LockText.edge(edge)));
+    private Finding deadlock(WaitCycle cycle) {
         return Finding.of(
-                "locks", messages, cycle.stream().map(edge -> get(edge.name())).toList(), "");
+                "locks",
+                cycle.lines(),
+                cycle.edges().stream().map(edge -> get(edge.name())).toList(),
+                "");
     }
 
     /** {@return a command that changes nothing: only a person can tell whether a holder is stuck or at work} */

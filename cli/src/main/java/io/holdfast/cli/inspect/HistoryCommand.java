@@ -8,6 +8,8 @@ import io.holdfast.cli.output.EventText;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LocalTimes;
+import io.holdfast.cli.output.LockJson;
+import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.client.History;
 import io.holdfast.client.HoldfastClient;
@@ -184,6 +186,7 @@ public final class HistoryCommand extends ClientCommand {
                     .append(hold.owner());
             text.append(hold.ownerDescription().isEmpty() ? "" : " [" + hold.ownerDescription() + "]");
             text.append(", token ").append(hold.token());
+            text.append(LockText.from(hold.origin(), hold.ownerDescription()));
             text.append("\n    acquired ").append(EventText.time(hold.acquiredAt()));
             text.append(", log index ").append(hold.token() / TOKENS_PER_ENTRY);
             text.append(hold.ending().map(HistoryCommand::text).orElse("\n    holds it now"));
@@ -210,6 +213,7 @@ public final class HistoryCommand extends ClientCommand {
         return new JsonObject()
                 .put(hold.isSession() ? "session" : "owner", hold.owner())
                 .put("ownerLabel", hold.ownerDescription())
+                .putIfPresent("origin", hold.origin().map(LockJson::origin))
                 .put("token", hold.token())
                 .put("logIndex", hold.token() / TOKENS_PER_ENTRY)
                 .putIfPresent("time", hold.acquiredAt())

@@ -6,6 +6,7 @@ import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LockJson;
 import io.holdfast.cli.output.TextTable;
+import io.holdfast.cli.output.WaitCycle;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param limits the limits of the cluster with what is in use; empty without a leader
  * @param longestQueues the locks for which the most clients wait
  * @param longestHeld the locks with the oldest holders
+ * @param deadlock clients that wait for each other
  * @param problem why the locks could not be read; empty if they were
  * @param time when the nodes answered
  */
@@ -41,14 +43,21 @@ record TopOverview(
         List<LimitInfo> limits,
         List<LockInfo> longestQueues,
         List<LockInfo> longestHeld,
+        Optional<WaitCycle> deadlock,
         String problem,
         Instant time) {
     /** Number of locks in each list. */
     private static final int MOST_LOCKS = 20;
 
     private static final List<String> NODE_HEADS = List.of("NODE", "ROLE", "LOG INDEX", "BEHIND", "LEASES", "ENDPOINT");
-    private static final Pattern RANDOM_ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+
+    /** A UUID, an id of the Python or Node.js client, or a pseudonym. */
+    private static final Pattern RANDOM_ID =
+            Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[A-Za-z0-9+/]{22}==|hidden-[0-9a-f]{12}");
+
     private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
+    private static final Duration STUCK = Duration.ofSeconds(5);
+    private static final int MOST_EDGES = 4;
     private static final int NARROWEST = 80;
     private static final int NAME_WIDTH = 28;
     private static final int HOLDER_WIDTH = 18;
@@ -64,10 +73,19 @@ record TopOverview(
             List<LimitInfo> limits =
                     status.leader().isPresent() ? client.admin().limits() : List.of();
             List<LockInfo> queues = client.inspect().longestQueues(MOST_LOCKS);
-            return new TopOverview(status, limits, queues, client.inspect().longestHeld(MOST_LOCKS), "", time);
+            // The graph costs the leader a pass over all locks, and a deadlock needs two queues that stand still.
+            long stuck = queues.stream()
+                    .filter(lock ->
+                            lock.holders().stream().anyMatch(it -> it.held().compareTo(STUCK) > 0))
+                    .count();
+            Optional<WaitCycle> deadlock = status.leader().isPresent() && (stuck > 1 || queues.size() == MOST_LOCKS)
+                    ? WaitCycle.of(client.inspect().waits())
+                    : Optional.empty();
+            return new TopOverview(
+                    status, limits, queues, client.inspect().longestHeld(MOST_LOCKS), deadlock, "", time);
         } catch (HoldfastException e) {
             String problem = "The locks cannot be read: " + e.getMessage();
-            return new TopOverview(status, List.of(), List.of(), List.of(), problem, time);
+            return new TopOverview(status, List.of(), List.of(), List.of(), Optional.empty(), problem, time);
         }
     }
 
@@ -85,6 +103,7 @@ record TopOverview(
                 .put("sessions", used("sessions").isPresent() ? used("sessions").getAsInt() : null)
                 .put("longestQueues", json(longestQueues))
                 .put("longestHeld", json(longestHeld))
+                .putIfPresent("deadlock", deadlock.map(WaitCycle::json))
                 .putUnlessEmpty("locksProblem", problem);
     }
 
@@ -110,6 +129,8 @@ record TopOverview(
         List<String> problems = ClusterProblems.of(status);
         (problems.isEmpty() ? List.of("All nodes work.") : problems)
                 .forEach(it -> lines.addAll(TextTable.wrap(it, width)));
+        deadlock.ifPresent(cycle ->
+                cycle.lines().stream().limit(1 + MOST_EDGES).forEach(it -> lines.addAll(TextTable.wrap(it, width))));
         if (!problem.isEmpty()) {
             lines.addAll(TextTable.wrap(problem, width));
         }
@@ -192,12 +213,16 @@ record TopOverview(
         return lines;
     }
 
-    /** {@return the id of the holder, or its label if the id is random and the label says more} */
+    /** {@return what says most about the holder: an id that a person has chosen, its label, or its address} */
     private static String holder(Holder holder, LockInfo lock) {
         boolean isRandom =
                 holder.isSession() || RANDOM_ID.matcher(holder.owner()).matches();
-        String name = InvisibleCharacters.escape(
-                isRandom && !holder.ownerDescription().isEmpty() ? holder.ownerDescription() : holder.owner());
+        // The start of these labels is the same for all processes, and the column is narrow.
+        String label = holder.ownerDescription().replaceFirst("^(Python|Node\\.js) process ", "");
+        String name = InvisibleCharacters.escape(holder.origin()
+                .filter(it -> !List.of("grpc", "http").contains(it.protocol()) || (isRandom && label.isEmpty()))
+                .map(it -> it.address() + " " + it.protocol())
+                .orElse(isRandom && !label.isEmpty() ? label : holder.owner()));
         return lock.holderCount() == 1 ? name : name + " +" + (lock.holderCount() - 1);
     }
 }

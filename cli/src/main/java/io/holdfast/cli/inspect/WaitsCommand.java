@@ -2,11 +2,10 @@ package io.holdfast.cli.inspect;
 
 import io.holdfast.cli.options.ClientCommand;
 import io.holdfast.cli.output.ExitCode;
-import io.holdfast.cli.output.JsonObject;
+import io.holdfast.cli.output.LockJson;
 import io.holdfast.cli.output.LockText;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.client.HoldfastClient;
-import io.holdfast.client.WaitEdge;
 import io.holdfast.client.WaitGraph;
 import picocli.CommandLine.Command;
 
@@ -19,22 +18,12 @@ public final class WaitsCommand extends ClientCommand {
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
         WaitGraph graph = client.inspect().waits();
-        graph.edges().forEach(edge -> print(json(edge), LockText.edge(edge)));
+        graph.edges().forEach(edge -> print(LockJson.edge(edge), LockText.edge(edge)));
         if (graph.edges().isEmpty()) {
             Printer.note("no client waits for a lock");
         } else if (graph.isCut()) {
             Printer.note("the list is cut; more clients wait");
         }
         return ExitCode.YES;
-    }
-
-    private static JsonObject json(WaitEdge edge) {
-        return new JsonObject()
-                .put("waiter", edge.waiter())
-                .put("waiterLabel", edge.waiterDescription())
-                .put("name", edge.name())
-                .put("blocker", edge.blocker())
-                .put("blockerLabel", edge.blockerDescription())
-                .put("isHolder", edge.isHolder());
     }
 }

@@ -8,7 +8,10 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LockJson;
 import io.holdfast.cli.output.LockText;
+import io.holdfast.cli.output.WaitCycle;
+import io.holdfast.client.Clients;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Owner;
 import io.holdfast.client.Wait;
@@ -24,12 +27,15 @@ import picocli.CommandLine.Parameters;
         description = "Shows why a client waits: its place, who is ahead, the holder.",
         footer = {
             "",
+            "Also shows a deadlock, and where holders and waiters are connected now.",
             "Exit code: 0 shown, 1 that owner does not wait, or the lock is free.",
             "",
             "Examples:",
             "  holdfast why orders/42 --owner worker-8"
         })
 public final class WhyCommand extends ClientCommand {
+    private static final int MOST_CLIENTS = 20;
+
     @Parameters(index = "0", paramLabel = "NAME", converter = NameConverter.class, description = "The lock.")
     private String name = "";
 
@@ -43,7 +49,7 @@ public final class WhyCommand extends ClientCommand {
         if (waiting.isEmpty()) {
             LockInfo lock = client.get(name, false)
                     .orElseThrow(() -> CommandFailure.no("FREE", InvisibleCharacters.showName(name) + " is free"));
-            return print(LockJson.lock(lock), LockText.details(lock));
+            return printWithClients(client, LockJson.lock(lock), LockText.details(lock));
         }
         Wait wait = client.inspect()
                 .why(name, waiting.get())
@@ -51,7 +57,37 @@ public final class WhyCommand extends ClientCommand {
                         "NOT_WAITING",
                         LockText.ownerId(waiting.get()) + " does not wait for " + InvisibleCharacters.showName(name)
                                 + "; 'holdfast get' shows who holds it"));
-        return print(json(wait), text(wait));
+        return printWithClients(client, json(wait), text(wait));
+    }
+
+    /** Adds the present connections of holders and waiters, and a deadlock. The rest is of use also without them. */
+    private ExitCode printWithClients(HoldfastClient client, JsonObject json, String lock) throws InterruptedException {
+        StringBuilder text = new StringBuilder(lock);
+        try {
+            WaitCycle.through(name, client.inspect().waits()).ifPresent(cycle -> {
+                json.put("deadlock", cycle.json());
+                text.append("\n\n").append(String.join("\n  ", cycle.lines()));
+            });
+        } catch (HoldfastException e) {
+            explain("deadlocks were not checked: " + e.getMessage());
+        }
+        try {
+            Clients open = client.inspect()
+                    .clients(new Clients.Filter("", "", "", name, ""), Clients.Order.LOCKS, MOST_CLIENTS);
+            json.put(
+                    "connections",
+                    open.connections().stream().map(LockJson::connection).toList());
+            if (!open.connections().isEmpty()) {
+                text.append("\n\nopen connections of these clients:\n")
+                        .append(LockText.connections(open.connections()));
+            }
+            if (!isJson()) {
+                ClientsCommand.noteWhatIsMissing(open, "'holdfast clients --lock NAME --all' shows all");
+            }
+        } catch (HoldfastException e) {
+            explain("the open connections are not known: " + ClientsCommand.reason(e));
+        }
+        return print(json, text.toString());
     }
 
     private static String text(Wait wait) {
@@ -62,6 +98,7 @@ public final class WhyCommand extends ClientCommand {
         }
         text.append("\n  waiting ").append(wait.place()).append(": ").append(LockText.waiting(wait.waiter()));
         text.append(" (this owner)");
+        text.append(LockText.from(wait.waiter().origin(), wait.waiter().ownerDescription()));
         if (!wait.others().isEmpty()) {
             text.append("\n  together with ").append(String.join(", ", wait.others()));
             text.append(", one of which may be held by another client");

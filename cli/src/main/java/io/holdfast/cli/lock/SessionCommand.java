@@ -127,7 +127,7 @@ public final class SessionCommand {
     /** {@code holdfast session list}. */
     @Command(
             name = "list",
-            description = "Lists all sessions.",
+            description = "Lists all sessions, except those of ZooKeeper and etcd clients.",
             footer = {"", "Examples:", "  holdfast session list"})
     static final class ListAll extends ClientCommand {
         private static final List<String> HEADS =
@@ -139,7 +139,7 @@ public final class SessionCommand {
             if (isJson()) {
                 sessions.forEach(it -> Printer.result(LockJson.session(it).toString()));
             } else if (sessions.isEmpty()) {
-                Printer.note("there are no sessions");
+                Printer.note("there are no sessions; ZooKeeper sessions and etcd leases are in 'holdfast clients'");
             } else {
                 Printer.result(
                         TextTable.of(HEADS, sessions.stream().map(ListAll::row).toList()));

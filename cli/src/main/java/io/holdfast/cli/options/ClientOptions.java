@@ -6,6 +6,7 @@ import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.ShellWords;
 import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.ClientTls;
+import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.protocol.InvisibleCharacters;
 import io.holdfast.protocol.Loopback;
@@ -227,6 +228,15 @@ public final class ClientOptions {
     /** {@return the file in which 'holdfast up' writes the endpoints of its cluster} */
     public static Path localEndpoints() {
         return Path.of(System.getProperty("user.home"), ".holdfast", "local", "endpoints");
+    }
+
+    /** {@return whether these are the nodes that 'holdfast up' has started, however they were named} */
+    public static boolean isStartedByUp(ClusterStatus status) {
+        if (!Files.isReadable(localEndpoints())) {
+            return false;
+        }
+        List<String> started = List.of(local().split(",", -1));
+        return status.nodes().stream().allMatch(node -> started.contains(node.endpoint()));
     }
 
     private static String local() {

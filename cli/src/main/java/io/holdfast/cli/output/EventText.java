@@ -24,6 +24,7 @@ public final class EventText {
                 .putUnlessEmpty("name", event.name())
                 .putUnlessEmpty(event.isSession() ? "session" : "owner", event.owner())
                 .putUnlessEmpty("ownerLabel", event.ownerDescription())
+                .putIfPresent("origin", event.origin().map(LockJson::origin))
                 .putUnlessEmpty("token", event.token())
                 .putUnlessEmpty("tokenBefore", event.tokenBefore())
                 .putUnlessEmpty("ownerBefore", event.ownerBefore())
@@ -58,6 +59,10 @@ public final class EventText {
         add(line, ", value ", event.value());
         add(line, ", by ", event.by());
         add(line, ": ", event.reason());
+        if (event.kind() == LockEvent.Kind.ACQUIRED || event.kind() == LockEvent.Kind.QUEUED) {
+            event.origin()
+                    .ifPresent(it -> line.append(", from ").append(LockText.origin(it, event.ownerDescription())));
+        }
         return line.toString();
     }
 

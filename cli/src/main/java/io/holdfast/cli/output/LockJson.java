@@ -1,12 +1,15 @@
 package io.holdfast.cli.output;
 
+import io.holdfast.client.Clients;
 import io.holdfast.client.Grant;
 import io.holdfast.client.Holder;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Mode;
+import io.holdfast.client.Origin;
 import io.holdfast.client.Owner;
 import io.holdfast.client.SessionInfo;
 import io.holdfast.client.Terms;
+import io.holdfast.client.WaitEdge;
 import io.holdfast.client.Waiter;
 
 /** Locks, holders, waiting clients and sessions as JSON. Scripts rely on the names of the fields. */
@@ -47,6 +50,7 @@ public final class LockJson {
                 .put("logIndex", holder.logIndex())
                 .put(holder.isSession() ? "session" : "owner", holder.owner())
                 .put("ownerLabel", holder.ownerDescription())
+                .putIfPresent("origin", holder.origin().map(LockJson::origin))
                 .put("ttlMs", holder.ttl())
                 .put("heldMs", holder.held())
                 .put("remainingMs", holder.remaining())
@@ -65,10 +69,46 @@ public final class LockJson {
         return new JsonObject()
                 .put(waiter.isSession() ? "session" : "owner", waiter.owner())
                 .put("ownerLabel", waiter.ownerDescription())
+                .putIfPresent("origin", waiter.origin().map(LockJson::origin))
                 .put("logIndex", waiter.logIndex())
                 .put("waitedMs", waiter.waited())
                 .put("leaseRemainingMs", waiter.leaseRemaining())
                 .putAll(terms(waiter.terms()));
+    }
+
+    /** The connection of a holder or waiter. */
+    public static JsonObject origin(Origin origin) {
+        return new JsonObject()
+                .put("protocol", origin.protocol())
+                .put("address", origin.address())
+                .put("principal", origin.principal())
+                .put("name", origin.name());
+    }
+
+    /** An open connection. */
+    public static JsonObject connection(Clients.Connection it) {
+        return new JsonObject()
+                .put("node", it.node())
+                .put("id", it.id())
+                .putAll(origin(it.origin()))
+                .put("ageMs", it.age())
+                .put("holds", it.holds())
+                .put("waits", it.waits())
+                .put("requests", it.requests())
+                .put("requestsPerSecond", it.requestsPerSecond());
+    }
+
+    /** A client that waits for another one. */
+    public static JsonObject edge(WaitEdge edge) {
+        return new JsonObject()
+                .put("waiter", edge.waiter())
+                .put("waiterLabel", edge.waiterDescription())
+                .putIfPresent("waiterOrigin", edge.waiterOrigin().map(LockJson::origin))
+                .put("name", edge.name())
+                .put("blocker", edge.blocker())
+                .put("blockerLabel", edge.blockerDescription())
+                .putIfPresent("blockerOrigin", edge.blockerOrigin().map(LockJson::origin))
+                .put("isHolder", edge.isHolder());
     }
 
     /** A session, without its locks. */

@@ -1,11 +1,13 @@
 package io.holdfast.cli.output;
 
 import io.holdfast.client.Acquisition;
+import io.holdfast.client.Clients;
 import io.holdfast.client.Grant;
 import io.holdfast.client.Holder;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Mode;
 import io.holdfast.client.Notice;
+import io.holdfast.client.Origin;
 import io.holdfast.client.Owner;
 import io.holdfast.client.WaitEdge;
 import io.holdfast.client.Waiter;
@@ -49,6 +51,26 @@ public final class LockText {
         };
     }
 
+    /** A table with one row for each connection. */
+    public static String connections(List<Clients.Connection> connections) {
+        return TextTable.of(
+                List.of("NODE", "PROTOCOL", "ADDRESS", "PRINCIPAL", "AGE", "HOLDS", "WAITS", "REQ/S", "NAME"),
+                connections.stream()
+                        .map(it -> Stream.of(
+                                        it.node(),
+                                        it.origin().protocol(),
+                                        it.origin().address(),
+                                        it.origin().principal(),
+                                        Durations.text(it.age()),
+                                        Integer.toString(it.holds()),
+                                        Integer.toString(it.waits()),
+                                        Integer.toString(it.requestsPerSecond()),
+                                        it.origin().name())
+                                .map(InvisibleCharacters::escape)
+                                .toList())
+                        .toList());
+    }
+
     /** A table with one row for each holder, and one for each lock that has only waiting clients. */
     public static String table(List<LockInfo> locks) {
         return TextTable.of(HEADS, locks.stream().flatMap(LockText::rows).toList());
@@ -85,6 +107,7 @@ public final class LockText {
             text.append("\n  locked by ").append(holding(holder));
             text.append(", log index ").append(holder.logIndex());
             text.append(holder.terms().mode() instanceof Mode.Permits some ? ", " + mode(some) : "");
+            text.append(from(holder.origin(), holder.ownerDescription()));
             String value = holder.terms().value();
             text.append(value.isEmpty() ? "" : "\n    value " + quoted(value));
             holder.notice()
@@ -117,8 +140,21 @@ public final class LockText {
         int place = 1;
         for (Waiter waiter : waiters) {
             text.append("\n  waiting ").append(place++).append(": ").append(waiting(waiter));
+            text.append(from(waiter.origin(), waiter.ownerDescription()));
         }
         return text.toString();
+    }
+
+    /** {@return a further line with the origin of a holder or waiter; empty if that is unknown} */
+    public static String from(Optional<Origin> origin, String label) {
+        return origin.map(it -> "\n    from " + origin(it, label)).orElse("");
+    }
+
+    /** Address, protocol, principal, and the name unless the label has said it already. */
+    public static String origin(Origin origin, String label) {
+        return InvisibleCharacters.escape(origin.address() + " over " + origin.protocol()
+                + (origin.principal().isEmpty() ? "" : ", principal " + origin.principal())
+                + (origin.name().isEmpty() || origin.name().equals(label) ? "" : ", named " + quoted(origin.name())));
     }
 
     /** A waiting client, and how long it has waited. */
@@ -148,10 +184,17 @@ public final class LockText {
 
     /** Which client waits for which other one. */
     public static String edge(WaitEdge edge) {
-        return party(edge.waiter(), edge.waiterDescription(), edge.waiterIsSession()) + " waits for "
+        return party(edge.waiter(), edge.waiterDescription(), edge.waiterIsSession())
+                + " waits for "
                 + InvisibleCharacters.showName(edge.name())
                 + (edge.isHolder() ? ", held by " : ", behind ")
-                + party(edge.blocker(), edge.blockerDescription(), edge.blockerIsSession());
+                + party(edge.blocker(), edge.blockerDescription(), edge.blockerIsSession())
+                + at("; the first is at ", edge.waiterOrigin()) + at("; the second is at ", edge.blockerOrigin());
+    }
+
+    /** {@return a text and the address of an origin; empty if that is unknown} */
+    public static String at(String text, Optional<Origin> origin) {
+        return origin.map(it -> text + InvisibleCharacters.escape(it.address())).orElse("");
     }
 
     /** How a lock is held. */

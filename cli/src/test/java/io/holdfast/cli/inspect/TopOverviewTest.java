@@ -51,7 +51,8 @@ final class TopOverviewTest {
 
     @Test
     void locks_that_cannot_be_read_are_not_shown_as_none() {
-        TopOverview refused = new TopOverview(status(true), List.of(), List.of(), List.of(), "denied", Instant.EPOCH);
+        TopOverview refused = new TopOverview(
+                status(true), List.of(), List.of(), List.of(), Optional.empty(), "denied", Instant.EPOCH);
 
         assertThat(refused.text(Optional.empty(), SMALL))
                 .contains("denied", "not known")
@@ -69,7 +70,7 @@ final class TopOverviewTest {
     private static TopOverview overview(ClusterStatus status, List<LockInfo> locks, int second) {
         List<LimitInfo> limits =
                 List.of(new LimitInfo("locks", 100, 100, 100, OptionalInt.of(locks.size()), Optional.empty()));
-        return new TopOverview(status, limits, locks, locks, "", Instant.ofEpochSecond(second));
+        return new TopOverview(status, limits, locks, locks, Optional.empty(), "", Instant.ofEpochSecond(second));
     }
 
     private static LockInfo lock(String name, String owner, int waiters, int heldSeconds) {

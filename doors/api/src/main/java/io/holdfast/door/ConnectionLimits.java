@@ -20,6 +20,11 @@ public interface ConnectionLimits {
         return buffers().isScarce();
     }
 
+    /** {@return what counts the requests of the connection} */
+    default ClientActivity activity() {
+        return ClientActivity.NONE;
+    }
+
     /** Reports that a request was refused because of its size. */
     default void tooLarge() {}
 

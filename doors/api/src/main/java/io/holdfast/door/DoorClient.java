@@ -1,6 +1,7 @@
 package io.holdfast.door;
 
 import io.holdfast.core.model.Bytes;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -90,6 +91,14 @@ public interface DoorClient {
      * order of its own. A command with an unknown outcome therefore fails only the later commands of that call.
      */
     DoorClient fork();
+
+    /**
+     * {@return the open connections of this port at this node, at most 1,000} Empty unless the caller can read all
+     * locks, as for {@code holdfast clients}.
+     */
+    default Optional<List<ListedClient>> listClients() {
+        return Optional.empty();
+    }
 
     /**
      * Writes to the audit log that credentials or permissions did not suffice. Any thread can call this.

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.holdfast.cli.process.Executables;
 import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.Acquisition;
+import io.holdfast.client.Clients;
 import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -207,6 +209,7 @@ final class ConsoleIT {
                 new View("waited-for", "#/locks?by=WAITERS", "reports/daily"),
                 new View("lock", lockPage("reports/daily"), "its lease expired"),
                 new View("sessions", "#/sessions", "catalog@app-3"),
+                new View("clients", "#/clients", "Java process"),
                 new View("elections", "#/elections", "10.0.3.49:8080"),
                 new View("events", "#/events?prefix=reports/", "lease expired"),
                 new View("tree", "#/locks?by=PREFIX", "payments/"),
@@ -226,6 +229,62 @@ final class ConsoleIT {
 
     /** A view of the console, and a text that it shows. */
     private record View(String name, String address, String text) {}
+
+    @Test
+    @Tag("nightly")
+    void five_thousand_connections_are_listed_and_filtered_also_on_a_phone() throws Exception {
+        List<String> ports = cluster.doorAddresses("redis");
+        List<Socket> sockets = new ArrayList<>();
+        try {
+            for (int i = 0; i < 5_000; i++) {
+                String[] address = ports.get(i % ports.size()).split(":", -1);
+                Socket socket = new Socket(address[0], Integer.parseInt(address[1]));
+                sockets.add(socket);
+                send(socket, "CLIENT SETNAME " + (i == 7 ? "<img/src=x><i>cart</i>" : "cart-" + i));
+            }
+            send(sockets.get(7), "SET carts/7 a PX 600000");
+            Clients.Filter redis = new Clients.Filter("redis", "", "", "", "");
+            assertThat(client.inspect()
+                            .clients(redis, Clients.Order.NODE, Integer.MAX_VALUE)
+                            .connections())
+                    .extracting(it -> it.origin().name())
+                    .hasSize(5_000)
+                    .doesNotHaveDuplicates();
+
+            for (int width : List.of(1_280, 390)) {
+                browser.executeCdpCommand(
+                        "Emulation.setDeviceMetricsOverride",
+                        Map.of("width", width, "height", 800, "deviceScaleFactor", 1, "mobile", false));
+                open("n2", "#/clients?by=LOCKS", "Redis: 5,000");
+                screenshot("many-clients-" + width);
+                assertThat(browser.findElements(By.cssSelector("tbody tr"))).hasSize(100);
+                assertThat(browser.executeScript(
+                                "const it = document.querySelector('main'); return it.scrollWidth <= innerWidth"))
+                        .isEqualTo(true);
+                assertThat(violations()).isEmpty();
+                browser.findElement(By.name("contains")).sendKeys("cart-4999", Keys.ENTER);
+                awaitText("Redis: 1 with");
+
+                open("n2", lockPage("carts/7"), "over redis, <img/src=x><i>cart</i>");
+                screenshot("origin-" + width);
+                browser.findElement(By.partialLinkText("connected now")).click();
+                awaitText("Redis: 1 with");
+                assertThat(text()).contains("<img/src=x><i>cart</i>");
+                assertThat(browser.findElements(By.cssSelector("main img, main i")))
+                        .isEmpty();
+            }
+        } finally {
+            browser.executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
+            for (Socket socket : sockets) {
+                socket.close();
+            }
+        }
+    }
+
+    private static void send(Socket redis, String command) throws IOException {
+        redis.getOutputStream().write((command + "\r\n").getBytes(UTF_8));
+        assertThat(redis.getInputStream().readNBytes(5)).asString(UTF_8).isEqualTo("+OK\r\n");
+    }
 
     @Test
     void each_question_of_an_on_call_engineer_takes_one_click() throws Exception {

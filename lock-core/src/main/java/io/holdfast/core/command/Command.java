@@ -2,6 +2,7 @@ package io.holdfast.core.command;
 
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
@@ -24,6 +25,10 @@ public sealed interface Command {
      */
     default int featureLevel() {
         return switch (this) {
+            case Acquire it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLOSED_GATES;
+            case AcquireAll it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLOSED_GATES;
+            case OpenSession it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLOSED_GATES;
+            case OnKeyspace it when !it.origin.isEmpty() -> FeatureLevel.CLOSED_GATES;
             case Acquire it when !it.principal.isEmpty() -> FeatureLevel.PRINCIPALS;
             case AcquireAll it when !it.principal.isEmpty() -> FeatureLevel.PRINCIPALS;
             case OpenSession it when !it.principal.isEmpty() -> FeatureLevel.PRINCIPALS;
@@ -121,7 +126,7 @@ public sealed interface Command {
         /** Refuses values that {@link Bounds} does not allow. */
         public OpenSession {
             RecordChecks.ttl(ttlNanos);
-            RecordChecks.label(label);
+            RecordChecks.storedLabel(label);
             RecordChecks.metadata(metadata);
             RecordChecks.namespace(namespace);
         }
@@ -476,16 +481,28 @@ public sealed interface Command {
      * @param request the identity that all retries share
      * @param followsPrevious whether it needs the request whose id is lower by 1. If that has not been executed, this
      *     one gets {@link Outcome.TooLate}, so the commands of a connection keep their order through retries
+     * @param origin the encoded {@link ClientOrigin} for the locks that it requests; can be empty
      */
     record OnKeyspace(
-            String keyspace, Bytes command, Optional<RequestIdentity.Identified> request, boolean followsPrevious)
+            String keyspace,
+            Bytes command,
+            Optional<RequestIdentity.Identified> request,
+            boolean followsPrevious,
+            String origin)
             implements Command {
         /** Refuses an invalid id, and an order without a request id. */
         public OnKeyspace {
             RecordChecks.keyspace(keyspace);
+            RecordChecks.origin(origin);
             if (followsPrevious && request.isEmpty()) {
                 throw new IllegalArgumentException("a command without a request id cannot follow another one");
             }
+        }
+
+        /** Creates a command without an origin. */
+        public OnKeyspace(
+                String keyspace, Bytes command, Optional<RequestIdentity.Identified> request, boolean followsPrevious) {
+            this(keyspace, command, request, followsPrevious, "");
         }
 
         /** Creates a command without a request id. */

@@ -75,7 +75,7 @@ public sealed interface Image {
             RecordChecks.atLeast(1, sequence, "sequence");
             RecordChecks.atLeast(0, deadlineNanos, "deadline");
             RecordChecks.ttl(ttlNanos);
-            RecordChecks.label(label);
+            RecordChecks.storedLabel(label);
             RecordChecks.metadata(metadata);
             RecordChecks.namespace(namespace);
             RecordChecks.atLeast(0, seenUpTo, "answers seen up to");

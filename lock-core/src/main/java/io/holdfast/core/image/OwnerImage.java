@@ -43,7 +43,7 @@ public sealed interface OwnerImage {
             RecordChecks.atLeast(1, sequence, "sequence");
             RecordChecks.atLeast(0, deadlineNanos, "deadline");
             RecordChecks.ttl(ttlNanos);
-            RecordChecks.label(label);
+            RecordChecks.storedLabel(label);
         }
     }
 
@@ -74,7 +74,7 @@ public sealed interface OwnerImage {
             RecordChecks.atLeast(1, sequence, "sequence");
             RecordChecks.atLeast(0, deadlineNanos, "deadline");
             RecordChecks.atLeast(0, ttlNanos, "TTL");
-            RecordChecks.label(label);
+            RecordChecks.storedLabel(label);
         }
     }
 }

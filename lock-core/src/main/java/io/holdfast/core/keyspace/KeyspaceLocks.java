@@ -52,6 +52,11 @@ public interface KeyspaceLocks {
     /** {@return the queues, for a protocol whose clients wait} */
     KeyspaceQueues queues();
 
+    /** Makes requests for another client than the sender of the present command, so that they do not get its origin. */
+    default void forOtherClient(Runnable requests) {
+        requests.run();
+    }
+
     /**
      * Checks whether another client uses a lock. A hold of this keyspace does not count.
      *

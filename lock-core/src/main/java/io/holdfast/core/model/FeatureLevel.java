@@ -50,7 +50,7 @@ public final class FeatureLevel {
     /**
      * From this feature level on, the stored state decides which etcd keys and ZooKeeper nodes are locks, a request is
      * refused if no gate can make its client wait, and the value of a leader is visible to all protocols. Data and
-     * principals can use only a part of the store.
+     * principals can use only a part of the store. Leases have a {@link ClientOrigin}.
      */
     public static final int CLOSED_GATES = 9;
 

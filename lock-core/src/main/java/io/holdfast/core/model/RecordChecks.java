@@ -23,7 +23,20 @@ public final class RecordChecks {
         if (waitNanos < 0) {
             throw new IllegalArgumentException("wait is " + waitNanos + " ns; it must not be negative");
         }
+        storedLabel(label);
+    }
+
+    /** Checks a label that can end with a {@link ClientOrigin}. */
+    public static void storedLabel(String stored) {
+        String label = ClientOrigin.labelOf(stored);
         label(label);
+        origin(stored.substring(label.length()));
+    }
+
+    public static void origin(String encoded) {
+        if (!ClientOrigin.isValid(encoded)) {
+            throw new IllegalArgumentException("the origin of a client is damaged");
+        }
     }
 
     public static void label(String label) {

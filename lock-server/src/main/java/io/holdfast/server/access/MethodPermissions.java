@@ -66,6 +66,7 @@ public final class MethodPermissions {
         on(READ, InspectServiceGrpc.getGetWaitMethod(), it -> it.getName());
         on(READ, InspectServiceGrpc.getGetHistoryMethod(), it -> it.getName());
         on(READ, InspectServiceGrpc.getGetPastHoldersMethod(), it -> it.getName());
+        on(READ, InspectServiceGrpc.getListClientsMethod(), it -> it.getLock());
         onAll(READ, InspectServiceGrpc.getListWaitsMethod());
         onAll(READ, InspectServiceGrpc.getListTopLocksMethod());
         onAll(READ, ClusterServiceGrpc.getListLimitsMethod());

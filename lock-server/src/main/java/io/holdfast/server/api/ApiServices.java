@@ -5,6 +5,7 @@ import io.grpc.ServerServiceDefinition;
 import io.holdfast.core.LockTable;
 import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.ResponseMapper;
+import io.holdfast.server.net.ClientRegistry;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
@@ -34,6 +35,7 @@ public final class ApiServices {
             PeerForwarder peers,
             Operations operations,
             WatchHub watchers,
+            ClientRegistry clients,
             Runnable onTooLarge) {
         CommandMapper commands = new CommandMapper(
                 () -> store.readStale(LockTable::clockNanos).value(),
@@ -44,7 +46,12 @@ public final class ApiServices {
         definitions = Stream.of(
                         new LockEndpoint(store, router, commands, responses, config),
                         sessions,
-                        new InspectEndpoint(store, router, responses, config),
+                        new InspectEndpoint(
+                                store,
+                                router,
+                                responses,
+                                config,
+                                new ClientList(identity.nodeId(), cluster, store, router, clients)),
                         new ClusterEndpoint(
                                 identity, cluster, store, router, peers, operations, backups, commands, responses),
                         new WatchEndpoint(watchers, cluster::restoredIndex),

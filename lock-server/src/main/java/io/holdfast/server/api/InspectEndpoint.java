@@ -5,9 +5,12 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.history.HeldAt;
 import io.holdfast.core.history.HistoryView;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.view.LockView;
 import io.holdfast.core.view.WaitExplanation;
+import io.holdfast.core.view.WaitForEdge;
 import io.holdfast.core.view.WaitForGraph;
 import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.RequestValidator;
@@ -24,6 +27,8 @@ import io.holdfast.v1.GetPastHoldersResponse;
 import io.holdfast.v1.GetWaitRequest;
 import io.holdfast.v1.GetWaitResponse;
 import io.holdfast.v1.InspectServiceGrpc;
+import io.holdfast.v1.ListClientsRequest;
+import io.holdfast.v1.ListClientsResponse;
 import io.holdfast.v1.ListTopLocksRequest;
 import io.holdfast.v1.ListTopLocksResponse;
 import io.holdfast.v1.ListWaitsRequest;
@@ -54,8 +59,15 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
     private final ResponseMapper responses;
     private final GrpcConfig limits;
     private final TopLocks topLocks;
+    private final ClientList clients;
 
-    InspectEndpoint(ReplicatedStore store, LeaderRouter router, ResponseMapper responses, GrpcConfig limits) {
+    InspectEndpoint(
+            ReplicatedStore store,
+            LeaderRouter router,
+            ResponseMapper responses,
+            GrpcConfig limits,
+            ClientList clients) {
+        this.clients = clients;
         this.store = store;
         this.router = router;
         this.responses = responses;
@@ -96,22 +108,35 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
         router.read(InspectServiceGrpc.getListWaitsMethod(), request, out, InspectEndpoint::query, this::waits);
     }
 
-    private static Function<LockTable, WaitForGraph> query(ListWaitsRequest request) {
+    /** The graph, and the locks in it as far as the search for deadlocks needs them. */
+    private record Waits(WaitForGraph graph, List<LockView> locks) {}
+
+    private static Function<LockTable, Waits> query(ListWaitsRequest request) {
         RequestValidator fields = new RequestValidator();
         fields.inRange("max_edges", request.getMaxEdges(), 0, MAX_EDGES, "");
         fields.done();
         int most = request.getMaxEdges() == 0 ? DEFAULT_EDGES : request.getMaxEdges();
-        return table -> table.waitForGraph(most);
+        return table -> {
+            WaitForGraph graph = table.waitForGraph(most);
+            return new Waits(graph, ProbableDeadlock.locksOf(graph, table));
+        };
     }
 
-    private ListWaitsResponse waits(Answer<WaitForGraph> answer) {
-        WaitForGraph graph = answer.value();
-        List<WaitEdge> edges = ViewMapper.fitting(graph.edges(), ViewMapper::edge);
+    private ListWaitsResponse waits(Answer<Waits> answer) {
+        WaitForGraph graph = answer.value().graph();
+        List<WaitEdge> edges = ViewMapper.fitting(graph.edges(), ViewMapper::edgeWithOrigins);
+        List<WaitForEdge> cycle = ProbableDeadlock.among(answer.value().locks());
         return ListWaitsResponse.newBuilder()
                 .setHeader(responses.header(answer))
                 .addAllEdges(edges)
+                .addAllProbableDeadlock(ViewMapper.fitting(cycle, ViewMapper::edgeWithOrigins))
                 .setIsCut(graph.isTruncated() || edges.size() < graph.edges().size())
                 .build();
+    }
+
+    @Override
+    public void listClients(ListClientsRequest request, StreamObserver<ListClientsResponse> out) {
+        LeaderRouter.answer(InspectServiceGrpc.getListClientsMethod(), out, clients.list(request));
     }
 
     @Override
@@ -251,9 +276,10 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
     private static PastHold pastHold(HeldAt.PastHold hold) {
         PastHold.Builder shown = PastHold.newBuilder()
                 .setOwner(ViewMapper.owner(hold.owner()))
-                .setOwnerLabel(hold.label())
+                .setOwnerLabel(ClientOrigin.labelOf(hold.label()))
                 .setToken(hold.token().value())
                 .setGrantedWallTimeMs(hold.grantedWallTimeMillis());
+        ViewMapper.origin(hold.label()).ifPresent(shown::setOrigin);
         hold.ending()
                 .ifPresent(ending -> shown.setEnding(PastHold.Ending.newBuilder()
                         .setHow(ResponseMapper.how(ending.how()))

@@ -123,7 +123,7 @@ final class TopLocks {
         return new Rankings(waiters.all(), held.all(), expiries.all(), firstIndex, firstWallTimeMillis);
     }
 
-    private static <T> T step(Supplier<T> read) {
+    static <T> T step(Supplier<T> read) {
         long start = System.nanoTime();
         T result = read.get();
         LockSupport.parkNanos(System.nanoTime() - start);

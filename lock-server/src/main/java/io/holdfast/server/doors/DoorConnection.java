@@ -2,18 +2,23 @@ package io.holdfast.server.doors;
 
 import io.grpc.Context;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.FrontDoor.Refusal;
+import io.holdfast.door.ListedClient;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.Admission;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.net.ClientEntry;
+import io.holdfast.server.net.ClientLimits;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.ErrorReason;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +33,8 @@ final class DoorConnection implements DoorClient {
     /** The commands of this caller contain no permissions, which could be too large for a quick check. */
     private static final DoorCaller ANYBODY = shown(Caller.ANYBODY, false);
 
+    private static final int MAX_LISTED = 1_000;
+
     private final DoorEndpoint endpoint;
     private final AccessControl access;
     private final SocketAddress address;
@@ -39,7 +46,7 @@ final class DoorConnection implements DoorClient {
     private final KeyspaceReads.OfConnection reads;
 
     /** Stands for the connection, which all forks share. */
-    private final Object connection;
+    private final ClientEntry connection;
 
     private boolean isInLogOrder;
 
@@ -58,7 +65,7 @@ final class DoorConnection implements DoorClient {
             SocketAddress address,
             ConnectionLimits limits,
             int maxCommandBytes,
-            Object connection) {
+            ClientEntry connection) {
         this.endpoint = endpoint;
         this.reads = reads;
         this.access = access;
@@ -127,6 +134,7 @@ final class DoorConnection implements DoorClient {
 
     private void use(Supplier<Optional<Caller>> sent) {
         credentials = sent;
+        connection.identified(sent.get().map(Caller::name).orElse(""));
         admitted = null;
     }
 
@@ -139,6 +147,9 @@ final class DoorConnection implements DoorClient {
     private Admitted admit(Caller caller) {
         boolean areIdsBound = access.areIdsBound();
         if (admitted == null || !admitted.caller.equals(caller) || admitted.shown.areIdsBound() != areIdsBound) {
+            if (!caller.name().isEmpty()) { // the forks of a connection can have credentials that it has not
+                connection.identified(caller.name());
+            }
             Supplier<Optional<Caller>> sent = credentials;
             admitted =
                     new Admitted(caller, shown(caller, areIdsBound), Context.ROOT.withValue(Admission.CURRENT, () -> {
@@ -169,7 +180,30 @@ final class DoorConnection implements DoorClient {
                 command,
                 keepsOrReturnsLock,
                 reply,
-                (encoded, admission) -> commands.submit(encoded, admission, isInLogOrder, reply));
+                (encoded, admission) ->
+                        commands.submit(encoded, keepsOrReturnsLock ? "" : origin(), admission, isInLogOrder, reply));
+    }
+
+    /** {@return the origin of the command that has just been admitted} */
+    private String origin() {
+        return admitted == null || endpoint.featureLevel() < FeatureLevel.CLOSED_GATES
+                ? ""
+                : connection.origin(admitted.caller.name());
+    }
+
+    @Override
+    public Optional<List<ListedClient>> listClients() {
+        return credentials
+                .get()
+                .filter(it -> it.can(Permission.READ, ""))
+                .map(it -> access.limits()
+                        .registry()
+                        .of(ClientLimits.Port.of(endpoint.door()))
+                        .clients()
+                        .limit(MAX_LISTED)
+                        .map(ClientEntry::listed)
+                        .sorted(Comparator.comparingLong(ListedClient::id))
+                        .toList());
     }
 
     @Override
@@ -212,6 +246,8 @@ final class DoorConnection implements DoorClient {
         if (encoded.length() > maxCommandBytes) {
             reply.complete(refuse(Refusal.OVER_LIMIT, "command too large: at most " + maxCommandBytes + " bytes"));
         } else {
+            long startNanos = System.nanoTime();
+            var unused = reply.whenComplete((any, unknown) -> connection.answered(startNanos));
             execute.accept(encoded, sender.admission);
         }
     }

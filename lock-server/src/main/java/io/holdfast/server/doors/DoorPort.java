@@ -4,6 +4,7 @@ import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.door.ClientActivity;
 import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCluster;
@@ -17,6 +18,7 @@ import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.EarlyRequests.Progress;
+import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.LimitedServerChannel;
 import io.holdfast.server.net.PortCounts;
@@ -105,7 +107,8 @@ public final class DoorPort implements AutoCloseable {
                     @Override
                     protected void initChannel(Channel client) {
                         tls.ifPresent(it -> client.pipeline().addLast(it.newHandler(client.alloc())));
-                        CountedLimits limits = new CountedLimits(counts.account(client, buffers), counts);
+                        CountedLimits limits =
+                                new CountedLimits(counts.account(client, buffers), counts, ClientEntry.of(client));
                         DoorConnection connection = new DoorConnection(
                                 endpoint,
                                 reads.new OfConnection(limits.buffers()),
@@ -113,7 +116,7 @@ public final class DoorPort implements AutoCloseable {
                                 client.remoteAddress(),
                                 limits,
                                 services.maxCommandBytes(),
-                                client);
+                                ClientEntry.of(client));
                         client.pipeline().addLast(new EarlyRequests(progress, limits, leaderWait));
                         opened.serve(client, connection);
                     }
@@ -169,7 +172,7 @@ public final class DoorPort implements AutoCloseable {
             }
             CompletableFuture<Bytes> reply = new CompletableFuture<>();
             new OrderedCommands(endpoint, new Object(), ConnectionBuffers.unlimited())
-                    .submit(command, LeaderRouter.OWN_REQUEST, false, reply);
+                    .submit(command, "", LeaderRouter.OWN_REQUEST, false, reply);
             return reply.thenApplyAsync(Function.identity(), timer); // not on the thread that applies entries
         }
 
@@ -204,7 +207,8 @@ public final class DoorPort implements AutoCloseable {
         }
     }
 
-    private record CountedLimits(ConnectionBuffers.Account buffers, PortCounts counts) implements ConnectionLimits {
+    private record CountedLimits(ConnectionBuffers.Account buffers, PortCounts counts, ClientActivity activity)
+            implements ConnectionLimits {
         @Override
         public void tooLarge() {
             counts.tooLarge().increment();

@@ -72,6 +72,7 @@ final class OrderedCommands {
     private static final class Pending {
         final long number;
         final Bytes command;
+        final String origin;
         final Context context;
         final boolean isInLogOrder;
         final CompletableFuture<Bytes> reply;
@@ -87,10 +88,17 @@ final class OrderedCommands {
         boolean mayHaveHadEffect;
         OptionalLong repeatedSinceNanos = OptionalLong.empty();
 
-        Pending(long number, Bytes command, Context context, boolean isInLogOrder, CompletableFuture<Bytes> reply) {
+        Pending(
+                long number,
+                Bytes command,
+                String origin,
+                Context context,
+                boolean isInLogOrder,
+                CompletableFuture<Bytes> reply) {
             this.reply = reply;
             this.number = number;
             this.command = command;
+            this.origin = origin;
             this.context = context;
             this.isInLogOrder = isInLogOrder;
         }
@@ -112,15 +120,16 @@ final class OrderedCommands {
     /**
      * Submits a command, see {@link io.holdfast.door.DoorClient#submit}.
      *
+     * @param origin see {@link Command.OnKeyspace}
      * @param context the context in which it is sent to the leader
      * @param isInLogOrder see {@link io.holdfast.door.DoorClient#replyInLogOrder}
      */
-    void submit(Bytes encoded, Context context, boolean isInLogOrder, CompletableFuture<Bytes> reply) {
+    void submit(Bytes encoded, String origin, Context context, boolean isInLogOrder, CompletableFuture<Bytes> reply) {
         Pending pending;
         CompletionStage<Outcome> answer = null;
         lock.lock();
         try {
-            pending = new Pending(++lastNumber, encoded, context, isInLogOrder, reply);
+            pending = new Pending(++lastNumber, encoded, origin, context, isInLogOrder, reply);
             delay.submitted();
             // Not later: a thread that adds a listener during the completion can run the door's, out of log order.
             var unused = reply.whenComplete((any, failure) -> {
@@ -157,7 +166,8 @@ final class OrderedCommands {
                 path.door().keyspace().id(),
                 pending.command,
                 Optional.ofNullable(pending.request),
-                followsPrevious && pending.request != null);
+                followsPrevious && pending.request != null,
+                pending.origin);
     }
 
     /** Replies to a command that this node got. If it does not lead, the command is sent to the leader instead. */
@@ -279,7 +289,7 @@ final class OrderedCommands {
         int bytes = 0;
         while (!waiting.isEmpty()) {
             Pending next = waiting.element();
-            bytes += next.command.length() + COMMAND_OVERHEAD;
+            bytes += next.command.length() + next.origin.length() + COMMAND_OVERHEAD;
             if (!batch.isEmpty()
                     && (bytes > MAX_BATCH_BYTES
                             || next.context != batch.getLast().context

@@ -22,7 +22,8 @@ final class TypedCommands {
         for (Command.OnKeyspace command : commands) {
             DoorCommands.Item.Builder item = DoorCommands.Item.newBuilder()
                     .setCommand(encode(command.command()))
-                    .setFollowsPrevious(command.followsPrevious());
+                    .setFollowsPrevious(command.followsPrevious())
+                    .setOrigin(command.origin());
             command.request()
                     .ifPresent(
                             id -> item.setIdHigh(id.high()).setIdLow(id.low()).setIssuedAtNanos(id.issuedAtNanos()));
@@ -41,7 +42,8 @@ final class TypedCommands {
                                 ? Optional.empty()
                                 : Optional.of(new RequestIdentity.Identified(
                                         it.getIdHigh(), it.getIdLow(), it.getIssuedAtNanos())),
-                        it.getFollowsPrevious()))
+                        it.getFollowsPrevious(),
+                        it.getOrigin()))
                 .toList();
     }
 

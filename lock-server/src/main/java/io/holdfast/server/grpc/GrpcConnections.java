@@ -6,6 +6,7 @@ import io.grpc.ServerTransportFilter;
 import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.OutputTurns;
 import io.holdfast.server.net.ClientConnectionMemory;
+import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.PortCounts;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
@@ -64,6 +65,7 @@ final class GrpcConnections extends ServerTransportFilter {
                 Attributes attributes = Attributes.newBuilder()
                         .set(ClientConnectionMemory.KEY, new ClientConnectionMemory(account, eventTurns.on(client)))
                         .set(NEXT_TURN, callTurns.on(client))
+                        .set(ClientEntry.OF_CALL, ClientEntry.of(client))
                         .build();
                 accepted.put(ends, attributes);
                 var unused = client.closeFuture().addListener(closed -> accepted.remove(ends, attributes));

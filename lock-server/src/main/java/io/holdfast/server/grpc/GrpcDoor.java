@@ -170,12 +170,24 @@ public final class GrpcDoor {
         AccessControl access = security.access();
         PortCounts counts = access.limits().counts(ClientLimits.Port.CLIENT);
         Runnable onTooLarge = counts.tooLarge()::increment;
-        services = new ApiServices(config, identity, store, cluster, router, peers, operations, watchers, onTooLarge);
+        services = new ApiServices(
+                config,
+                identity,
+                store,
+                cluster,
+                router,
+                peers,
+                operations,
+                watchers,
+                access.limits().registry(),
+                onTooLarge);
         callMemory = new CallMemory(config.maxCallBytes(), access::isForwarded);
         answers = new ConnectionBuffers(Math.max(MIN_ANSWER_BYTES, config.maxCallBytes()));
         GrpcConnections connections = new GrpcConnections(answers, counts);
-        UnaryOperator<ServerServiceDefinition> guard =
-                service -> ServerInterceptors.intercept(access.secure(service), callMemory);
+        UnaryOperator<ServerServiceDefinition> guard = service -> ServerInterceptors.intercept(
+                access.secure(ServerInterceptors.intercept(service, CallRecords.identifying(access))),
+                callMemory,
+                CallRecords.counting(access));
         doorEndpoints = doors.stream()
                 .map(it -> new DoorEndpoint(it, store, router, timer))
                 .toList();

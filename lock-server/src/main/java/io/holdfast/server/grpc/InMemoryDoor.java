@@ -12,6 +12,7 @@ import io.holdfast.server.api.Operations.PinnedSnapshot;
 import io.holdfast.server.api.StrictRequests;
 import io.holdfast.server.error.OperationRefusedException;
 import io.holdfast.server.health.Health;
+import io.holdfast.server.net.ClientRegistry;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.LeaderRouter;
@@ -69,7 +70,17 @@ public final class InMemoryDoor {
                 Runnable::run,
                 Runnable::run);
         Identity identity = new Identity("memory", NODE, "in memory", FeatureLevel.NEWEST);
-        return new ApiServices(GRPC, identity, store, cluster, router, peers, new NoOperations(), watchers, () -> {})
+        return new ApiServices(
+                        GRPC,
+                        identity,
+                        store,
+                        cluster,
+                        router,
+                        peers,
+                        new NoOperations(),
+                        watchers,
+                        new ClientRegistry(),
+                        () -> {})
                 .definitions().stream()
                         .map(service ->
                                 ServerInterceptors.intercept(StrictRequests.forServer(service), new StrictRequests()))

@@ -15,6 +15,7 @@ import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.http.StaticFiles.StaticFile;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientConnectionMemory;
+import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.PortCounts;
 import io.holdfast.server.tls.NodeCertificates;
@@ -244,6 +245,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         }
         stopTimeout();
         partBytes = 0;
+        if (!hasSentRequest) {
+            ClientEntry.of(client.channel()).named(request.headers().get(HttpHeaderNames.USER_AGENT, ""));
+        }
         hasSentRequest = true;
         if (request.decoderResult().isFailure()) {
             if (request.decoderResult().cause() instanceof TooLongFrameException) {
@@ -476,6 +480,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     static Attributes attributes(Channel client) {
         Attributes.Builder attributes = Attributes.newBuilder()
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, client.remoteAddress())
+                .set(ClientEntry.OF_CALL, ClientEntry.of(client))
                 .set(ClientConnectionMemory.KEY, client.attr(MEMORY).get());
         SSLSession tls = tls(client);
         return (tls == null ? attributes : attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls)).build();

@@ -46,6 +46,7 @@ record HttpRoute(HttpMethod method, String path, MethodDescriptor<?, ?> rpc) {
             post("/v1/locks/release", LockServiceGrpc.getReleaseAllMethod()),
             get("/v1/top-locks", InspectServiceGrpc.getListTopLocksMethod()),
             get("/v1/waits", InspectServiceGrpc.getListWaitsMethod()),
+            get("/v1/clients", InspectServiceGrpc.getListClientsMethod()),
             get("/v1/sessions", SessionServiceGrpc.getListSessionsMethod()),
             post("/v1/sessions/renew", SessionServiceGrpc.getRenewSessionsMethod()),
             get("/v1/session", SessionServiceGrpc.getGetSessionMethod()),

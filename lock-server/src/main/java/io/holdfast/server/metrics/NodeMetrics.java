@@ -1,5 +1,6 @@
 package io.holdfast.server.metrics;
 
+import io.holdfast.server.net.ClientRegistry;
 import io.holdfast.server.routing.Cluster;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.LongStream;
 
 /** All metrics of one node. Thread safe. {@code docs/metrics.md} explains them. */
 public final class NodeMetrics implements AutoCloseable {
@@ -115,6 +117,35 @@ public final class NodeMetrics implements AutoCloseable {
                         .description("Connections and requests that were refused because of a limit of their port")
                         .tags("port", port, "limit", limit)
                         .register(registry));
+    }
+
+    /**
+     * Adds the metrics of the connections and requests of a port.
+     *
+     * @param port name of the port
+     * @param traffic must live longer than the metrics
+     */
+    public void watchTraffic(String port, ClientRegistry.Traffic traffic) {
+        Gauge.builder("holdfast.port.connections", traffic, it -> it.clients().count())
+                .description("Open connections of clients")
+                .tag("port", port)
+                .register(registry);
+        FunctionCounter.builder("holdfast.port.requests", traffic, ClientRegistry.Traffic::requests)
+                .description("Requests of the clients of this node")
+                .tag("port", port)
+                .register(registry);
+        FunctionCounter.builder("holdfast.port.errors", traffic, ClientRegistry.Traffic::errors)
+                .description("Requests that were answered with an error")
+                .tag("port", port)
+                .register(registry);
+        Timer latency = Timer.builder("holdfast.port.latency")
+                .description("Time until a request is answered, without waits for locks")
+                .tag("port", port)
+                .serviceLevelObjectives(LongStream.of(1, 2, 5, 10, 25, 50, 100, 250, 1_000, 5_000)
+                        .mapToObj(Duration::ofMillis)
+                        .toArray(Duration[]::new))
+                .register(registry);
+        traffic.recordLatencyIn(nanos -> latency.record(nanos, TimeUnit.NANOSECONDS));
     }
 
     /**

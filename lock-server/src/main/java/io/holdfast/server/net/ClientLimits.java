@@ -36,6 +36,7 @@ public final class ClientLimits {
     private final AtomicLong refusedRequests = new AtomicLong();
 
     private final Map<Port, PortCounts> counts = new ConcurrentHashMap<>();
+    private final ClientRegistry registry = new ClientRegistry();
 
     /**
      * A port for clients.
@@ -49,6 +50,11 @@ public final class ClientLimits {
 
         /** The port of the HTTP API and the console. */
         public static final Port HTTP = new Port("http", ConfigKeys.HTTP_MAX_CONNECTIONS.name());
+
+        /** {@return the name of its protocol} */
+        public String protocol() {
+            return equals(CLIENT) ? "grpc" : name;
+        }
 
         /** {@return the port of a door} */
         public static Port of(FrontDoor door) {
@@ -139,6 +145,11 @@ public final class ClientLimits {
     /** {@return how often the clients of a port have reached its limits} */
     public PortCounts counts(Port port) {
         return counts.computeIfAbsent(port, it -> new PortCounts());
+    }
+
+    /** {@return the connections that are within the limits} */
+    public ClientRegistry registry() {
+        return registry;
     }
 
     MemoryGuard memory() {

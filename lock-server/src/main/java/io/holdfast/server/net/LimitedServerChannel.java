@@ -5,6 +5,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -91,6 +92,11 @@ public class LimitedServerChannel extends NioServerSocketChannel {
                 .setRecvByteBufAllocator(
                         new ReadTurns(connection, clients.memory().watch(connection)));
         connection.closeFuture().addListener(closed -> forget(socket));
+        clients.registry()
+                .register(
+                        port,
+                        connection,
+                        new InetSocketAddress(address(socket), socket.socket().getPort()));
         pipeline().fireChannelRead(connection);
     }
 

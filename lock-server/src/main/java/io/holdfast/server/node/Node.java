@@ -295,6 +295,7 @@ public final class Node implements AutoCloseable {
                         config.doors().stream().map(ClientLimits.Port::of))
                 .toList();
         for (ClientLimits.Port port : ports) {
+            metrics.watchTraffic(port.name(), limits.registry().of(port));
             metrics.watchPort(
                     port.name(),
                     limits.counts(port),
@@ -424,6 +425,7 @@ public final class Node implements AutoCloseable {
         conflicts.update(cluster.conflicts());
         cluster.freshness().poll();
         security.access().recheckStreams();
+        security.access().limits().registry().poll();
         watchers.outOfTouch(
                 isUpToDate() ? Optional.empty() : Optional.of("this node has lost contact with the cluster"));
         if (!doorPorts.isEmpty()) {

@@ -312,7 +312,7 @@ public final class LeaderRouter {
                 call.context == OWN_REQUEST,
                 !wait.isZero(),
                 call.timeLeft(peers.timeout().plus(wait)),
-                onBehalf);
+                PeerForwarder.withOrigin(onBehalf, call.context));
     }
 
     private <Q, A> void failed(Call<Q, A> call, Throwable failure) {

@@ -23,6 +23,7 @@ import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.net.ClientEntry;
 import io.holdfast.v1.CallAnswers;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.Calls;
@@ -32,6 +33,7 @@ import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -67,6 +69,8 @@ public final class PeerForwarder implements AutoCloseable {
     /** Marks a request that a node sends for many clients together, such as the renewal of their sessions. */
     public static final Metadata.Key<String> OWN_REQUEST =
             Metadata.Key.of("holdfast-own-request", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final CallOptions.Key<String> ORIGIN = CallOptions.Key.create("holdfast-origin");
 
     private static final long STATUS_TIMEOUT_MILLIS = 1_000;
     private static final long CLOSE_NANOS = 300_000_000;
@@ -107,8 +111,18 @@ public final class PeerForwarder implements AutoCloseable {
         this.cluster = cluster;
     }
 
-    private ClientInterceptor marker(Cluster.Member member, boolean isOwn) {
+    /** {@return the options for forwarding a request, with the origin of its client if the leader needs that} */
+    static CallOptions withOrigin(CallOptions options, Context request) {
+        String origin = ClientEntry.ORIGIN.get(request);
+        return origin.isEmpty() ? options : options.withOption(ORIGIN, origin);
+    }
+
+    private ClientInterceptor marker(Cluster.Member member, boolean isOwn, CallOptions options) {
         Metadata headers = new Metadata();
+        String origin = options.getOption(ORIGIN);
+        if (origin != null) {
+            headers.put(ClientEntry.FORWARDED_ORIGIN, origin.getBytes(StandardCharsets.ISO_8859_1));
+        }
         if (isOwn) {
             headers.put(OWN_REQUEST, nodeId);
         }
@@ -194,7 +208,7 @@ public final class PeerForwarder implements AutoCloseable {
         ForwardConnections.Connection connection = peer.connectionsFor(kind).enter(canWait);
         Forwarded<A> forwarded = new Forwarded<>(member);
         ClientCall<Q, A> call = newCall(
-                marker(member, isOwn),
+                marker(member, isOwn, options),
                 connection.channel(),
                 method,
                 timeLeft,
@@ -222,7 +236,7 @@ public final class PeerForwarder implements AutoCloseable {
         Object headers = List.of(member.id(), cluster.clusterId(), access().credentialsOf(options));
         ForwardStream stream = peer.streamFor(
                 headers,
-                channel -> ClientInterceptors.intercept(channel, marker(member, false))
+                channel -> ClientInterceptors.intercept(channel, marker(member, false, options))
                         .newCall(CallServiceGrpc.getCarryCallsMethod(), options),
                 member.id());
         CompletionStage<A> response = stream == null ? null : stream.send(method, request, timeLeft);
@@ -235,7 +249,7 @@ public final class PeerForwarder implements AutoCloseable {
         Forwarded<A> asked = new Forwarded<>(member);
         ClientCalls.asyncUnaryCall(
                 newCall(
-                        marker(member, false),
+                        marker(member, false, options),
                         peer(member).connections.first(),
                         method,
                         timeLeft,
@@ -262,10 +276,11 @@ public final class PeerForwarder implements AutoCloseable {
      */
     public CompletionStage<GetNodeStatusResponse> status(Cluster.Member member) {
         Forwarded<GetNodeStatusResponse> status = new Forwarded<>(member);
+        Metadata fromNode = new Metadata(); // so that the member does not list this connection as a client
+        fromNode.put(AccessControl.FORWARDED_BY, nodeId);
         ClientCalls.asyncUnaryCall(
-                peer(member)
-                        .connections
-                        .first()
+                ClientInterceptors.intercept(
+                                peer(member).connections.first(), MetadataUtils.newAttachHeadersInterceptor(fromNode))
                         .newCall(
                                 ClusterServiceGrpc.getGetNodeStatusMethod(),
                                 CallOptions.DEFAULT.withDeadlineAfter(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)),

@@ -372,7 +372,7 @@ class OrderedCommandsTest {
 
         CompletableFuture<Bytes> submit(Context context, boolean isInLogOrder) {
             CompletableFuture<Bytes> reply = new CompletableFuture<>();
-            commands.submit(ReplicatedKeyspace.encode(List.of("INCR", "a")), context, isInLogOrder, reply);
+            commands.submit(ReplicatedKeyspace.encode(List.of("INCR", "a")), "", context, isInLogOrder, reply);
             return reply;
         }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.LockName;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireAllResponse;
@@ -55,7 +56,9 @@ class SetsTest {
                         .setMode(Lock.Mode.SHARED)
                         .setValue("v")
                         .build());
-        assertThat(((Command.AcquireAll) door.store.last()).label()).isEqualTo("host-a");
+        String label = ((Command.AcquireAll) door.store.last()).label();
+        assertThat(ClientOrigin.labelOf(label)).isEqualTo("host-a");
+        assertThat(ClientOrigin.of(label).orElseThrow().address()).startsWith("127.0.0.1:");
         assertThat(answer.getHeader().getNodeId()).isEqualTo("n1");
     }
 

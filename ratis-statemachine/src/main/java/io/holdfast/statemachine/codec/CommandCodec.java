@@ -397,7 +397,8 @@ final class CommandCodec {
         OnKeyspaceRecord.Builder out = OnKeyspaceRecord.newBuilder()
                 .setKeyspace(text(on.keyspace()))
                 .setCommand(bytes(on.command().latin1()))
-                .setFollowsPrevious(on.followsPrevious());
+                .setFollowsPrevious(on.followsPrevious())
+                .setOrigin(on.origin());
         on.request().ifPresent(request -> out.setRequest(identified(request)));
         return out;
     }
@@ -407,7 +408,8 @@ final class CommandCodec {
                 on.getKeyspace(),
                 new Bytes(bytes(on.getCommand())),
                 on.hasRequest() ? Optional.of(identified(on.getRequest())) : Optional.empty(),
-                on.getFollowsPrevious());
+                on.getFollowsPrevious(),
+                on.getOrigin());
     }
 
     private static OwnerRecord owner(LeaseOwner owner) {

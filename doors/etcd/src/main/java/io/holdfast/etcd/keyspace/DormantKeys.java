@@ -115,7 +115,7 @@ final class DormantKeys {
         if (LockKeyNames.isRequest(before)) {
             lockKeys.withdraw(before, false, ofGates);
         }
-        lockKeys.request(key, "", null, ofGates);
+        locks.forOtherClient(() -> lockKeys.request(key, "", null, ofGates));
         ofGates.publish();
     }
 

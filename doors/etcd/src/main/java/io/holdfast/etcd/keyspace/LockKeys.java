@@ -171,7 +171,7 @@ final class LockKeys {
         String lock = LockKeyNames.lockOf(key, stored.getRole());
         LeaseOwner.OneShot owner = new LeaseOwner.OneShot(stored.getOwner());
         if (!state.keysInConflict().isEmpty()) {
-            passToKeyInConflict(lock, owner, ofGates);
+            locks.forOtherClient(() -> passToKeyInConflict(lock, owner, ofGates));
         }
         locks.queues().withdraw(LockKeyNames.nameOf(lock), owner, isExpired);
         if (stored.getRole() == Role.QUEUE_KEY) {

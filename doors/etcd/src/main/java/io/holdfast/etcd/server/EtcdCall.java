@@ -153,6 +153,7 @@ final class EtcdCall {
         hasRequest = true;
         stopTimeout();
         if (isExpected && !isClosed) {
+            connection.limits().activity().request();
             handler.onRequest(request);
         }
     }
@@ -494,6 +495,12 @@ final class EtcdCall {
 
     void end(@Nullable EtcdError error) {
         if (!isClosed) {
+            if (error != null) {
+                if (!hasRequest) {
+                    connection.limits().activity().request(); // it was refused before it was read
+                }
+                connection.limits().activity().error();
+            }
             close();
             transport.end(error);
         }

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** What the calls of one connection share. Used only by the thread of the connection. */
@@ -29,6 +30,7 @@ final class EtcdConnection {
     private @Nullable DoorClient lastClient;
 
     private boolean wasAuthenticated;
+    private boolean hasCalls;
 
     private final Set<Runnable> stopActions = new LinkedHashSet<>();
     private boolean isStopping;
@@ -76,6 +78,14 @@ final class EtcdConnection {
 
     long nanoTime() {
         return nanoTime.getAsLong();
+    }
+
+    /** Takes the name of the client from the user agent of its first call. */
+    void calledBy(Supplier<CharSequence> userAgent) {
+        if (!hasCalls) {
+            hasCalls = true;
+            limits().activity().named(userAgent.get().toString());
+        }
     }
 
     /** Runs an action when the node begins to stop, or at once if it has. Returns what cancels that. */

@@ -90,6 +90,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
         hasStarted = true;
         Responses responses = new Responses(stream);
         try {
+            connection.calledBy(() -> headers.get(HttpHeaderNames.USER_AGENT, ""));
             call = new EtcdCall(
                     connection,
                     EtcdMethods.grpc(String.valueOf(headers.path())),

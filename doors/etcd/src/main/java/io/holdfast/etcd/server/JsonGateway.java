@@ -201,6 +201,7 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
                         unaryError(EtcdError.own(EtcdCode.UNIMPLEMENTED, "this path needs the method POST")));
                 return;
             }
+            connection.calledBy(() -> request.headers().get(HttpHeaderNames.USER_AGENT, ""));
             call = new EtcdCall(
                     connection,
                     method,

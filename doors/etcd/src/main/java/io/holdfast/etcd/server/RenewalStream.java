@@ -52,9 +52,14 @@ final class RenewalStream implements EtcdCall.Handler {
         call.count(EtcdCall.MESSAGE_BYTES);
         Consumer<EtcdReply> onReply = reply -> {
             renewal.reply = reply;
+
             sendReplies();
         };
-        call.submit(renewal.command(), onReply, error -> {
+        Consumer<EtcdReply> onPermitted = reply -> {
+            call.connection().limits().activity().keeps(renewal.lease.getID());
+            onReply.accept(reply);
+        };
+        call.submit(renewal.command(), onPermitted, error -> {
             if (call.isCausedByLoad(error)) {
                 delay(renewal);
             } else {

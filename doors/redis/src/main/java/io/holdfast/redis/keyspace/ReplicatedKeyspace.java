@@ -245,6 +245,11 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         return bytes(name.value());
     }
 
+    /** {@return the name of the lock of a key that has one byte in each character} */
+    public static String lockNameOf(String key) {
+        return new String(key.getBytes(ISO_8859_1), UTF_8);
+    }
+
     /** Converts a text to a string with one byte in each character. */
     private static String bytes(String text) {
         return new String(text.getBytes(UTF_8), ISO_8859_1);

@@ -92,7 +92,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
 
     private final CommandSubmitter commands;
     private final Subscriptions subscriptions;
-    private final long id = LAST_ID.incrementAndGet();
+    private final long id;
 
     /** Commands that wait because an earlier one must end first. */
     private final Deque<List<String>> inbox = new ArrayDeque<>();
@@ -125,6 +125,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
     ClientConnection(
             int maxRequestBytes, CommandSubmitter commands, Subscriptions subscriptions, ConnectionLimits limits) {
         this.limits = limits;
+        this.id = limits.activity().id().orElseGet(LAST_ID::incrementAndGet);
         this.replies = new ReplyQueue(limits);
         this.pushes = new PushQueue(subscriptions.turns, this::advance);
         this.commands = commands;
@@ -150,6 +151,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         if (protocolError != null) {
             return;
         }
+        limits.activity().request();
         inbox.add(command);
         commandBytes += RequestDecoder.bytes(command);
         if (commandBytes >= MAX_COMMAND_BYTES) {
@@ -330,6 +332,9 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
                 Optional<RedisReply> known = counted.flatMap(Counted::take);
                 commandBytes -= bytes;
                 // A closed connection must not collect the replies to its remaining commands.
+                if (problem != null) {
+                    limits.activity().error();
+                }
                 if (known.isEmpty() || !context().channel().isActive()) {
                     close();
                     return;
@@ -592,7 +597,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
                 checkPassword(words.get(next + 1), words.get(next + 2));
                 next += 3;
             } else if (option.equals("setname") && next + 1 < words.size()) {
-                name = words.get(next + 1);
+                setName(words.get(next + 1));
                 next += 2;
             } else {
                 throw new CommandException("ERR Syntax error in HELLO option '" + words.get(next) + "'");
@@ -624,13 +629,46 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
                 if (words.size() != 3) {
                     throw new CommandException("ERR wrong number of arguments for 'client|setname' command");
                 }
-                name = words.get(2);
+                setName(words.get(2));
                 yield RedisReply.OK;
             }
+            case "list" -> listClients(words);
             case "tracking", "caching", "getredir", "trackinginfo" -> tracking.answer(subcommand, words);
             case "setinfo", "no-evict", "no-touch" -> RedisReply.OK;
             default -> throw new CommandException("ERR unknown subcommand '" + words.get(1) + "'. Try CLIENT HELP.");
         };
+    }
+
+    private void setName(String given) {
+        name = given;
+        limits.activity().named(given);
+    }
+
+    private RedisReply listClients(List<String> words) {
+        if (words.size() != 2) {
+            throw new CommandException("ERR syntax error");
+        }
+        StringBuilder lines = new StringBuilder();
+        commands.listClients()
+                .orElseThrow(() -> new CommandException("NOPERM CLIENT LIST needs the permission read for all locks"))
+                .forEach(it ->
+                        lines.append("id=" + it.id() + " addr=" + it.origin().address() + " name="
+                                + word(it.origin().name()) + " age=" + it.ageMillis() / 1_000 + " user="
+                                + (it.origin().principal().isEmpty()
+                                        ? "default"
+                                        : word(it.origin().principal()))
+                                + " tot-cmds=" + it.requests() + "\n"));
+        return bulk(lines.toString());
+    }
+
+    /** Clients split a line at spaces and equals signs. */
+    private static String word(String text) {
+        return text.replace(' ', '_').replace('=', '_');
+    }
+
+    /** Reports the lock for which this connection waits; empty if that has ended. */
+    void awaits(String lock) {
+        limits.activity().awaits(lock);
     }
 
     private void reset() {
@@ -639,7 +677,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         tracking.stop();
         database = 0;
         version = 2;
-        name = "";
+        setName("");
         commands.logout();
         authenticated = commands.isAuthenticated();
         reply(new RedisReply.Status("RESET"));

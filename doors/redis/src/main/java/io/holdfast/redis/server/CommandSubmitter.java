@@ -1,8 +1,10 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.door.ListedClient;
 import io.holdfast.redis.failover.Replication;
 import io.holdfast.redis.value.RedisReply;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -70,6 +72,11 @@ public interface CommandSubmitter {
     /** {@return what the client learns about the other nodes} */
     default Replication replication() {
         return Replication.NONE;
+    }
+
+    /** {@return the connections of this port; empty if the client may not see them} */
+    default Optional<List<ListedClient>> listClients() {
+        return Optional.empty();
     }
 
     /** Forgets the credentials of the client. */

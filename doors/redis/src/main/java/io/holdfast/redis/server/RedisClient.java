@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
+import io.holdfast.door.ListedClient;
 import io.holdfast.redis.failover.NodeReplication;
 import io.holdfast.redis.failover.Replication;
 import io.holdfast.redis.keyspace.BlockingCommands;
@@ -88,6 +89,11 @@ final class RedisClient implements CommandSubmitter {
     public boolean canRead(String name) {
         return caller().filter(it -> it.isAdministrator() || ReplicatedKeyspace.canRead(name, it.readable()))
                 .isPresent();
+    }
+
+    @Override
+    public Optional<List<ListedClient>> listClients() {
+        return caller().flatMap(it -> node.listClients());
     }
 
     @Override

@@ -60,6 +60,9 @@ final class ReplyQueue {
         }
 
         private void keep(RedisReply result) {
+            if (result instanceof RedisReply.ErrorReply) {
+                limits.activity().error();
+            }
             reply = result;
             bytes = RedisReply.bytes(result);
             knownBytes += bytes;

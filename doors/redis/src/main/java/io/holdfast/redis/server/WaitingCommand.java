@@ -1,6 +1,7 @@
 package io.holdfast.redis.server;
 
 import io.holdfast.redis.keyspace.BlockingCommands;
+import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.keyspace.RequestOptions;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.keyspace.store.ListWaiters;
@@ -128,11 +129,13 @@ abstract sealed class WaitingCommand {
         @Override
         void listen() {
             subscriptions.addLockWait(name, wake);
+            connection.awaits(ReplicatedKeyspace.lockNameOf(name));
         }
 
         @Override
         void stopListening() {
             subscriptions.removeLockWait(name, wake);
+            connection.awaits("");
         }
 
         @Override

@@ -27,4 +27,12 @@ public final class KeeperError {
     public static final int NO_WATCHER = -121;
 
     private KeeperError() {}
+
+    /** {@return whether recipes get this code in their normal work} */
+    public static boolean isUsual(int code) {
+        return switch (code) {
+            case OK, NO_NODE, NODE_EXISTS, BAD_VERSION, NOT_EMPTY, NO_WATCHER -> true;
+            default -> false;
+        };
+    }
 }

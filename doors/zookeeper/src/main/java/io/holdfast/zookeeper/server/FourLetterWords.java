@@ -1,11 +1,13 @@
 package io.holdfast.zookeeper.server;
 
+import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
 import io.holdfast.door.DoorContext;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
-/** Answers ZooKeeper's monitoring commands. They need no credentials, so they show only numbers. */
+/** Answers ZooKeeper's monitoring commands. They need no credentials, so all but {@code cons} show only numbers. */
 final class FourLetterWords {
     /** The version of ZooKeeper whose protocol the door speaks. Clients choose features by it. */
     private static final String VERSION = "3.9.5-holdfast";
@@ -21,8 +23,20 @@ final class FourLetterWords {
                 node.cluster().isServing()
                         ? figures(word, node, connections, watches)
                         : "This ZooKeeper instance is not currently serving requests\n";
-            default -> word + " is not supported; use ruok, srvr, stat, mntr, envi or isro\n";
+            default -> word + " is not supported; use ruok, srvr, stat, mntr, cons, envi or isro\n";
         };
+    }
+
+    /** Answers {@code cons}, without the ids of sessions. */
+    static String connections(DoorClient client) {
+        long now = System.currentTimeMillis();
+        return client.listClients()
+                .map(all -> all.stream()
+                        .map(it -> " /" + it.origin().address() + "[1](recved=" + it.requests() + ",est="
+                                + (now - it.ageMillis()) + ",user="
+                                + it.origin().principal() + ")\n")
+                        .collect(Collectors.joining("", "", "\n")))
+                .orElse("cons needs the permission read for all locks; use 'holdfast clients --protocol zookeeper'\n");
     }
 
     private static String figures(String word, DoorContext node, int connections, int watches) {

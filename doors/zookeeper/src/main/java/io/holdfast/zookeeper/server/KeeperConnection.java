@@ -148,7 +148,9 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         }
         Optional<String> word = input.word();
         if (word.isPresent()) {
-            var unused = channel.writeAndFlush(Unpooled.copiedBuffer(door.answer(word.get()), ISO_8859_1))
+            String answer = word.get().equals("cons") ? FourLetterWords.connections(client) : door.answer(word.get());
+            client.limits().add(answer.length()); // until the connection is closed
+            var unused = channel.writeAndFlush(Unpooled.copiedBuffer(answer, ISO_8859_1))
                     .addListener(ChannelFutureListener.CLOSE);
             return true;
         }

@@ -122,6 +122,7 @@ final class SessionRequests {
         this.output = output;
         this.watches = new ConnectionWatches(handshake.session(), door.watches, output, client.limits());
         this.session = handshake.session();
+        client.limits().activity().keeps(session);
         this.readRenewals = new ReadRenewals(door, output, session, connection);
         this.connection = connection;
         this.readMore = readMore;
@@ -160,6 +161,7 @@ final class SessionRequests {
 
     /** Handles a frame. Throws {@link IllegalArgumentException} if it has no xid. */
     void receive(String frame) {
+        client.limits().activity().request();
         JuteReader in = new JuteReader(frame);
         int xid = in.readInt();
         KeeperRequest request = KeeperRequest.read(in);
@@ -171,6 +173,7 @@ final class SessionRequests {
             // The Java client stops for good at AuthFailed, and Curator then never reports that its locks are lost. A
             // client that can hold locks therefore continues with the permissions that it has, or is disconnected.
             if (!logIn(auth) && !canHoldLocks) {
+                client.limits().activity().error();
                 output.sendReply(xid, 0, KeeperError.AUTH_FAILED, "");
                 output.end();
                 return;
@@ -243,6 +246,7 @@ final class SessionRequests {
 
     /** Such a request does not renew the session, so a client that can hold locks must not get a reply. */
     private void refuseWithoutCredentials(int xid, KeeperRequest request) {
+        client.limits().activity().error();
         if (client.caller().isEmpty()) {
             client.auditRefusal(Optional.empty(), action(request), details(request));
         }
@@ -363,6 +367,7 @@ final class SessionRequests {
             answer(pending, reply);
             answered.incrementAndGet();
         } else {
+            client.limits().activity().error();
             firstFailed = Math.min(firstFailed, pending.number);
             if (reply.status() == TreeReply.Status.OTHER_CALLER && isNext) {
                 audit(pending, Map.of("message", "the session belongs to another principal"));
@@ -395,6 +400,9 @@ final class SessionRequests {
             case KeeperRequest.SetWatches it -> watches.restore(it, pending.sender.access, door.node);
             case KeeperRequest.Invalid it -> error = it.error();
             default -> {}
+        }
+        if (!KeeperError.isUsual(error)) {
+            client.limits().activity().error();
         }
         if (reply.isDenied() || error == KeeperError.NO_AUTH) {
             audit(pending, details(pending.request));

@@ -457,6 +457,24 @@ class ProductionSetupIT {
     }
 
     @Test
+    void a_holder_has_an_origin_and_the_list_of_clients_needs_all_locks() {
+        String redis = "redis-cli -p " + setup.port(REDIS + 2) + " ";
+        setup.run(SHOP, "printf '%s\\n' 'CLIENT SETNAME \"job\\n7\"' 'SET orders/origin a PX 600000' | " + redis);
+        acquire("orders/origin-http");
+        String get = "curl -sS " + site(3) + "/v1/";
+
+        assertThat(setup.run(SHOP, get + "locks?prefix=orders/origin"))
+                .contains("\"ownerLabel\":\"Redis client\"")
+                .containsPattern("\"redis\",\"address\":\"127.0.0.1:\\d+\",\"principal\":\"shop\",\"name\":\"job\\?7\"")
+                .containsPattern("\"http\",\"address\":\"127.0.0.1:\\d+\",\"principal\":\"shop\",\"name\":\"curl/");
+        assertThat(setup.attempt(SHOP, get + "clients").output()).contains("permission read for all locks");
+        assertThat(setup.attempt(SHOP, get + "clients?lock=payroll/1").output()).contains("ACCESS_DENIED");
+        assertThat(setup.attempt(SHOP, redis + "CLIENT LIST").output()).contains("NOPERM");
+        assertThat(setup.run(ADMIN, redis + "CLIENT LIST")).contains(" addr=127.0.0.1:", " user=admin ");
+        assertThat(setup.run(ADMIN, get + "'clients?node=n3&contains=curl/'")).contains("\"principal\":\"admin\"");
+    }
+
+    @Test
     void the_recipes_for_backups_work() throws IOException {
         setup.run(ADMIN, script(Recipes.BACKUP));
 

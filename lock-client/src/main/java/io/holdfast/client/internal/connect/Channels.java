@@ -13,6 +13,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.okhttp.OkHttpChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.internal.protocol.ProcessLabel;
 import io.holdfast.client.spi.Endpoints;
 import java.time.Duration;
 import java.util.List;
@@ -268,6 +269,7 @@ public final class Channels implements Endpoints {
         return OkHttpChannelBuilder.forAddress(host, port, credentials)
                 .nameResolverFactory(sockets.resolver())
                 .socketFactory(sockets)
+                .userAgent(ProcessLabel.userAgent())
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .idleTimeout(IDLE_MINUTES, TimeUnit.MINUTES)

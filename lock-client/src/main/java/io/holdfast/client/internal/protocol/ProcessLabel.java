@@ -32,6 +32,11 @@ public final class ProcessLabel {
 
     private ProcessLabel() {}
 
+    /** {@return the label of this process as a header, by which nodes name its connections} */
+    public static String userAgent() {
+        return LABEL.replaceAll("[^ -~]", "?");
+    }
+
     /** {@return the given label, or the one of this process if the given one is empty} */
     public static String or(String given) {
         return given.isEmpty() ? LABEL : RequestFields.text("owner_label", given);

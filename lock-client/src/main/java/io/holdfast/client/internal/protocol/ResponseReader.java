@@ -2,12 +2,14 @@ package io.holdfast.client.internal.protocol;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.client.Acquisition;
+import io.holdfast.client.Clients;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockEvent;
 import io.holdfast.client.LockInfo;
 import io.holdfast.client.Mode;
 import io.holdfast.client.Notice;
+import io.holdfast.client.Origin;
 import io.holdfast.client.PastHolders;
 import io.holdfast.client.SessionInfo;
 import io.holdfast.client.Terms;
@@ -19,6 +21,7 @@ import io.holdfast.v1.GetPastHoldersResponse;
 import io.holdfast.v1.Hold;
 import io.holdfast.v1.Lock;
 import io.holdfast.v1.NotHeld;
+import io.holdfast.v1.OpenConnection;
 import io.holdfast.v1.PastHold;
 import io.holdfast.v1.Session;
 import io.holdfast.v1.WatchEvent;
@@ -45,7 +48,27 @@ public final class ResponseReader {
                 Duration.ofMillis(hold.getRemainingMs()),
                 terms(hold.getTerms()),
                 hold.hasNotice() ? Optional.of(notice(hold.getNotice())) : Optional.empty(),
-                hold.getOwnerLabel());
+                hold.getOwnerLabel(),
+                origin(hold.getOrigin()));
+    }
+
+    private static Optional<Origin> origin(io.holdfast.v1.Origin origin) {
+        return origin.getProtocol().isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        new Origin(origin.getProtocol(), origin.getAddress(), origin.getPrincipal(), origin.getName()));
+    }
+
+    public static Clients.Connection connection(OpenConnection it) {
+        return new Clients.Connection(
+                it.getNode(),
+                it.getId(),
+                origin(it.getOrigin()).orElseThrow(ResponseReader::unknownResult),
+                Duration.ofMillis(it.getAgeMs()),
+                it.getHolds(),
+                it.getWaits(),
+                it.getRequests(),
+                it.getRequestsPerSecond());
     }
 
     public static Optional<Holder> holder(NotHeld no) {
@@ -87,7 +110,8 @@ public final class ResponseReader {
                         : Optional.of(Duration.ofMillis(waiter.getWaitRemainingMs())),
                 Duration.ofMillis(waiter.getLeaseRemainingMs()),
                 terms(waiter.getTerms()),
-                waiter.getOwnerLabel());
+                waiter.getOwnerLabel(),
+                origin(waiter.getOrigin()));
     }
 
     private static Terms terms(io.holdfast.v1.Terms terms) {
@@ -162,7 +186,9 @@ public final class ResponseReader {
                 ProcessLabel.given(edge.getBlockerLabel()),
                 edge.getIsHolder(),
                 edge.getWaiterLabel(),
-                edge.getBlockerLabel());
+                edge.getBlockerLabel(),
+                origin(edge.getWaiterOrigin()),
+                origin(edge.getBlockerOrigin()));
     }
 
     public static PastHolders pastHolders(GetPastHoldersResponse response, Optional<Instant> time) {
@@ -191,7 +217,8 @@ public final class ResponseReader {
                 hold.getToken(),
                 hold.hasEnding() ? Optional.of(ending(hold.getEnding(), response)) : Optional.empty(),
                 time(hold.getGrantedWallTimeMs()),
-                hold.getOwnerLabel());
+                hold.getOwnerLabel(),
+                origin(hold.getOrigin()));
     }
 
     private static PastHolders.Ending ending(PastHold.Ending ending, GetPastHoldersResponse response) {
@@ -227,7 +254,8 @@ public final class ResponseReader {
                 event.getReason(),
                 event.getBy(),
                 time(event.getWallTimeMs()),
-                event.getOwnerLabel());
+                event.getOwnerLabel(),
+                origin(event.getOrigin()));
     }
 
     /** Both enums have the same names. A newer node may send a kind that this client does not know. */

@@ -3,6 +3,7 @@ package io.holdfast.server.api.convert;
 import com.google.protobuf.ByteString;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
@@ -16,6 +17,7 @@ import io.holdfast.core.model.RequestedLock;
 import io.holdfast.core.model.SessionId;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.net.ClientEntry;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.CloseSessionRequest;
@@ -90,7 +92,7 @@ public final class CommandMapper {
                 request(request.getTag()),
                 request.getTtlMs() * NANOS_PER_MILLI,
                 waitNanos(request.getWaitMs()),
-                request.getOwnerLabel(),
+                withOrigin(request.getOwnerLabel()),
                 terms(request.getTerms()),
                 request.getAllowDeadlock(),
                 principal(request.getOwner()));
@@ -116,7 +118,7 @@ public final class CommandMapper {
                 request(request.getTag()),
                 request.getTtlMs() * NANOS_PER_MILLI,
                 waitNanos(request.getWaitMs()),
-                request.getOwnerLabel(),
+                withOrigin(request.getOwnerLabel()),
                 request.getAllowDeadlock(),
                 principal(request.getOwner()));
     }
@@ -273,7 +275,7 @@ public final class CommandMapper {
                 session(request.getSessionId()),
                 issuedAt(request.getIssuedAt()),
                 request.getTtlMs() * NANOS_PER_MILLI,
-                request.getOwnerLabel(),
+                withOrigin(request.getOwnerLabel()),
                 request.getMetadata(),
                 request.getNamespace(),
                 Caller.currentPrincipal());
@@ -359,6 +361,12 @@ public final class CommandMapper {
         return owner.hasSessionId()
                 ? new LeaseOwner.OfSession(session(owner.getSessionId()))
                 : new LeaseOwner.OneShot(owner.getId());
+    }
+
+    private String withOrigin(String label) {
+        return featureLevel.getAsInt() < FeatureLevel.CLOSED_GATES
+                ? label
+                : ClientOrigin.attach(label, ClientEntry.ORIGIN.get());
     }
 
     /** The locks of a session count for the principal that opened it. */

@@ -3,6 +3,7 @@ package io.holdfast.server.api.convert;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.SessionId;
@@ -15,6 +16,7 @@ import io.holdfast.server.access.AccessTokens;
 import io.holdfast.v1.Hold;
 import io.holdfast.v1.Lock;
 import io.holdfast.v1.Notice;
+import io.holdfast.v1.Origin;
 import io.holdfast.v1.Session;
 import io.holdfast.v1.Terms;
 import io.holdfast.v1.WaitEdge;
@@ -23,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** Converts views of the lock table to messages of the public API. Times are rounded down to milliseconds. */
@@ -43,7 +46,7 @@ public final class ViewMapper {
         Hold.Builder shown = Hold.newBuilder()
                 .setName(hold.name().value())
                 .setOwner(owner(hold.owner()))
-                .setOwnerLabel(hold.label())
+                .setOwnerLabel(ClientOrigin.labelOf(hold.label()))
                 .setToken(hold.token().value())
                 .setLogIndex(hold.logIndex())
                 .setTtlMs(millis(hold.ttlNanos()))
@@ -52,6 +55,26 @@ public final class ViewMapper {
                 .setTerms(terms(hold.terms()));
         hold.notice().ifPresent(notice -> shown.setNotice(notice(notice)));
         return shown.build();
+    }
+
+    private static Hold holdWithOrigin(HoldView hold) {
+        Hold.Builder shown = hold(hold).toBuilder();
+        origin(hold.label()).ifPresent(shown::setOrigin);
+        return shown.build();
+    }
+
+    /** {@return the origin in a stored label} Only for an answer that needs the permission to read its lock. */
+    public static Optional<Origin> origin(String label) {
+        return ClientOrigin.of(label).map(ViewMapper::origin);
+    }
+
+    public static Origin origin(ClientOrigin origin) {
+        return Origin.newBuilder()
+                .setProtocol(origin.protocol())
+                .setAddress(origin.address())
+                .setPrincipal(origin.principal())
+                .setName(origin.name())
+                .build();
     }
 
     public static Notice notice(RevocationNoticeView notice) {
@@ -64,22 +87,23 @@ public final class ViewMapper {
 
     public static Waiter waiter(WaiterView waiter) {
         long wait = waiter.waitRemainingNanos();
-        return Waiter.newBuilder()
+        Waiter.Builder shown = Waiter.newBuilder()
                 .setOwner(owner(waiter.owner()))
-                .setOwnerLabel(waiter.label())
+                .setOwnerLabel(ClientOrigin.labelOf(waiter.label()))
                 .setLogIndex(waiter.logIndex())
                 .setWaitedMs(millis(waiter.waitedNanos()))
                 .setWaitRemainingMs(wait == Bounds.WAIT_FOREVER ? -1 : millis(wait))
                 .setLeaseRemainingMs(millis(waiter.leaseRemainingNanos()))
-                .setTerms(terms(waiter.terms()))
-                .build();
+                .setTerms(terms(waiter.terms()));
+        origin(waiter.label()).ifPresent(shown::setOrigin);
+        return shown.build();
     }
 
     public static Lock lock(LockView lock) {
         Lock.Builder shown = Lock.newBuilder()
                 .setName(lock.name().value())
                 .setHolderCount(lock.holders().size())
-                .addAllHolders(fitting(lock.holders(), ViewMapper::hold))
+                .addAllHolders(fitting(lock.holders(), ViewMapper::holdWithOrigin))
                 .addAllWaiters(fitting(lock.waiters(), ViewMapper::waiter))
                 .setWaiterCount(lock.waiterCount())
                 .setDelayRemainingMs(millis(lock.delayRemainingNanos()));
@@ -95,12 +119,19 @@ public final class ViewMapper {
     public static WaitEdge edge(io.holdfast.core.view.WaitForEdge edge) {
         return WaitEdge.newBuilder()
                 .setWaiter(owner(edge.waiter()))
-                .setWaiterLabel(edge.waiterLabel())
+                .setWaiterLabel(ClientOrigin.labelOf(edge.waiterLabel()))
                 .setName(edge.name().value())
                 .setBlocker(owner(edge.blocker()))
-                .setBlockerLabel(edge.blockerLabel())
+                .setBlockerLabel(ClientOrigin.labelOf(edge.blockerLabel()))
                 .setIsHolder(edge.isHolder())
                 .build();
+    }
+
+    public static WaitEdge edgeWithOrigins(io.holdfast.core.view.WaitForEdge edge) {
+        WaitEdge.Builder shown = edge(edge).toBuilder();
+        origin(edge.waiterLabel()).ifPresent(shown::setWaiterOrigin);
+        origin(edge.blockerLabel()).ifPresent(shown::setBlockerOrigin);
+        return shown.build();
     }
 
     /** Converts as many views as fit into a response. */
@@ -140,7 +171,7 @@ public final class ViewMapper {
     public static Session session(SessionView session) {
         return Session.newBuilder()
                 .setSessionId(id(session.session()))
-                .setOwnerLabel(session.label())
+                .setOwnerLabel(ClientOrigin.labelOf(session.label()))
                 .setTtlMs(millis(session.ttlNanos()))
                 .setRemainingMs(millis(session.remainingNanos()))
                 .setHolds(session.holds())

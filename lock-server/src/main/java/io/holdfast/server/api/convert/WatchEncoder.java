@@ -2,6 +2,7 @@ package io.holdfast.server.api.convert;
 
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.LoggedEvent;
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
@@ -28,7 +29,7 @@ public final class WatchEncoder implements EventEncoder {
 
     @Override
     public byte[] event(PositionedEvent positioned, boolean showsIds) {
-        WatchEvent.Builder event = event(positioned.event())
+        WatchEvent.Builder event = withoutOrigins(event(positioned.event()))
                 .setLogIndex(positioned.position().logIndex())
                 .setNumber(positioned.position().number())
                 .setLeaseTime(positioned.leaseTimeNanos())
@@ -39,13 +40,21 @@ public final class WatchEncoder implements EventEncoder {
 
     /** Converts an event of the history, which does not contain its number within the log entry. */
     public static WatchEvent remembered(LoggedEvent logged) {
-        return event(logged.event())
+        WatchEvent.Builder event = event(logged.event());
+        ViewMapper.origin(event.getOwnerLabel()).ifPresent(event::setOrigin);
+        return withoutOrigins(event)
                 .setLogIndex(logged.logIndex())
                 .setLeaseTime(logged.leaseTimeNanos())
                 .setWallTimeMs(logged.wallTimeMillis())
                 .build();
     }
 
+    private static WatchEvent.Builder withoutOrigins(WatchEvent.Builder event) {
+        return event.setOwnerLabel(ClientOrigin.labelOf(event.getOwnerLabel()))
+                .setOwnerBeforeLabel(ClientOrigin.labelOf(event.getOwnerBeforeLabel()));
+    }
+
+    /** {@return the message with the stored labels} */
     private static WatchEvent.Builder event(Event event) {
         return switch (event) {
             case Event.Acquired it ->

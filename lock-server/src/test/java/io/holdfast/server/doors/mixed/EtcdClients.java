@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import io.holdfast.core.model.Bytes;
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.etcd.keyspace.EtcdCode;
 import io.holdfast.etcd.v1.Compare;
@@ -121,7 +122,7 @@ record EtcdClients(SharedTable table) implements ProtocolClients {
 
     @Override
     public boolean owns(HoldView hold) {
-        return hold.label().equals("etcd client");
+        return ClientOrigin.labelOf(hold.label()).equals("etcd client");
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.holdfast.server.doors.mixed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.zookeeper.protocol.JuteReader;
 import io.holdfast.zookeeper.protocol.JuteWriter;
@@ -114,7 +115,7 @@ final class ZooKeeperClients implements ProtocolClients {
 
     @Override
     public boolean owns(HoldView hold) {
-        return hold.label().equals("ZooKeeper client");
+        return ClientOrigin.labelOf(hold.label()).equals("ZooKeeper client");
     }
 
     @Override

@@ -1,4 +1,4 @@
-package io.holdfast.cli.doctor;
+package io.holdfast.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

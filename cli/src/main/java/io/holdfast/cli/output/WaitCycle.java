@@ -1,0 +1,83 @@
+package io.holdfast.cli.output;
+
+import io.holdfast.client.WaitEdge;
+import io.holdfast.client.WaitGraph;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Clients that wait for each other.
+ *
+ * @param edges the cycle in its order
+ * @param isProbable whether it is a cycle of processes, and not of owners or sessions
+ */
+public record WaitCycle(List<WaitEdge> edges, boolean isProbable) {
+    /** {@return a deadlock in a graph; a certain one if there is any} */
+    public static Optional<WaitCycle> of(WaitGraph graph) {
+        return all(graph).findFirst();
+    }
+
+    /** {@return a deadlock that has a lock in its cycle} */
+    public static Optional<WaitCycle> through(String name, WaitGraph graph) {
+        return all(graph)
+                .filter(it -> it.edges.stream().anyMatch(edge -> edge.name().equals(name)))
+                .findFirst();
+    }
+
+    private static Stream<WaitCycle> all(WaitGraph graph) {
+        return Stream.of(new WaitCycle(in(graph.edges()), false), new WaitCycle(graph.probableDeadlock(), true))
+                .filter(it -> !it.edges.isEmpty());
+    }
+
+    /** {@return what it is, and then a line for each edge} */
+    public List<String> lines() {
+        String head = isProbable
+                ? "probable deadlock: these processes wait for each other, unless another thread of one of them releases its lock"
+                : "deadlock: these clients wait for each other until one of them releases a lock or gives up";
+        return Stream.concat(Stream.of(head), edges.stream().map(LockText::edge))
+                .toList();
+    }
+
+    /** {@return the cycle for scripts} */
+    public JsonObject json() {
+        return new JsonObject()
+                .put("isProbable", isProbable)
+                .put("edges", edges.stream().map(LockJson::edge).toList());
+    }
+
+    private record Party(String id, boolean isSession) {
+        static Party waiter(WaitEdge edge) {
+            return new Party(edge.waiter(), edge.waiterIsSession());
+        }
+
+        static Party blocker(WaitEdge edge) {
+            return new Party(edge.blocker(), edge.blockerIsSession());
+        }
+    }
+
+    /** {@return the edges of one cycle, in their order; empty if there is none} */
+    public static List<WaitEdge> in(List<WaitEdge> edges) {
+        // A client that waits for nobody can end, and so can then those that wait only for it.
+        List<WaitEdge> stuck = new ArrayList<>(edges);
+        boolean isShrinking = true;
+        while (isShrinking) {
+            Set<Party> waiting = stuck.stream().map(Party::waiter).collect(Collectors.toSet());
+            isShrinking = stuck.removeIf(edge -> !waiting.contains(Party.blocker(edge)));
+        }
+        Map<Party, WaitEdge> next = new HashMap<>();
+        stuck.forEach(edge -> next.putIfAbsent(Party.waiter(edge), edge));
+        List<WaitEdge> path = new ArrayList<>();
+        WaitEdge edge = stuck.isEmpty() ? null : next.get(Party.waiter(stuck.getFirst()));
+        while (edge != null && !path.contains(edge)) {
+            path.add(edge);
+            edge = next.get(Party.blocker(edge));
+        }
+        return edge == null ? List.of() : path.subList(path.indexOf(edge), path.size());
+    }
+}

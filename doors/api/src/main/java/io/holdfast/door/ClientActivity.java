@@ -1,0 +1,29 @@
+package io.holdfast.door;
+
+import java.util.OptionalLong;
+
+/** Receives what a door knows about one connection, for {@code holdfast clients} and the metrics. Thread safe. */
+public interface ClientActivity {
+    /** Ignores everything. */
+    ClientActivity NONE = new ClientActivity() {};
+
+    /** {@return the number of the connection at this node, if the node lists it} */
+    default OptionalLong id() {
+        return OptionalLong.empty();
+    }
+
+    /** Counts a request. */
+    default void request() {}
+
+    /** Counts an error in a reply. The usual "no" of a lock recipe is none. */
+    default void error() {}
+
+    /** Records what the client calls itself. Any text is allowed. */
+    default void named(String name) {}
+
+    /** Records that the client has renewed or resumed a lease or session, whose locks are therefore its own. */
+    default void keeps(long lease) {}
+
+    /** Records the lock for which the client waits outside the queue; empty when that ends. */
+    default void awaits(String lock) {}
+}

@@ -1,0 +1,13 @@
+package io.holdfast.door;
+
+import io.holdfast.core.model.ClientOrigin;
+
+/**
+ * An open connection of a door.
+ *
+ * @param id see {@link ClientActivity#id}
+ * @param origin its client; all texts are printable ASCII
+ * @param ageMillis the time since it was opened
+ * @param requests the number of its requests
+ */
+public record ListedClient(long id, ClientOrigin origin, long ageMillis, long requests) {}

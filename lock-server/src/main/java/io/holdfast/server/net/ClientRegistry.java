@@ -1,0 +1,81 @@
+package io.holdfast.server.net;
+
+import io.netty.channel.Channel;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+
+/** The open connections of all ports of this node, and the traffic of each port. Thread safe. */
+public final class ClientRegistry {
+    private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final Map<ClientLimits.Port, Traffic> ports = new ConcurrentHashMap<>();
+    private final AtomicLong lastId = new AtomicLong();
+
+    /** Only for the thread that calls {@link #poll}. */
+    private long sampledNanos = System.nanoTime();
+
+    /** The connections and requests of one port. */
+    public static final class Traffic {
+        final String protocol;
+        final LongAdder requests = new LongAdder();
+        final LongAdder errors = new LongAdder();
+        volatile LongConsumer latency = nanos -> {};
+        private final Set<ClientEntry> open = ConcurrentHashMap.newKeySet();
+
+        private Traffic(ClientLimits.Port port) {
+            protocol = port.protocol();
+        }
+
+        /** {@return the open connections, without those of other nodes} */
+        public Stream<ClientEntry> clients() {
+            return open.stream().filter(it -> !it.isNode());
+        }
+
+        public long requests() {
+            return requests.sum();
+        }
+
+        public long errors() {
+            return errors.sum();
+        }
+
+        /** Sets what receives the duration of each request, in ns. */
+        public void recordLatencyIn(LongConsumer histogram) {
+            latency = histogram;
+        }
+    }
+
+    public Traffic of(ClientLimits.Port port) {
+        return ports.computeIfAbsent(port, Traffic::new);
+    }
+
+    /** Lists a connection until it is closed. {@link ClientEntry#of(Channel)} then finds its entry. */
+    void register(ClientLimits.Port port, Channel connection, InetSocketAddress address) {
+        Traffic traffic = of(port);
+        ClientEntry entry = new ClientEntry(traffic, lastId.incrementAndGet(), address);
+        connection.attr(ClientEntry.OF_CHANNEL).set(entry);
+        traffic.open.add(entry);
+        var unused = connection.closeFuture().addListener(closed -> traffic.open.remove(entry));
+    }
+
+    /** {@return the open connections of all ports, without those of other nodes} */
+    public Stream<ClientEntry> clients() {
+        return ports.values().stream().flatMap(Traffic::clients);
+    }
+
+    /** Keeps the rates of requests up to date. Must be called regularly, by one thread at a time. */
+    public void poll() {
+        long now = System.nanoTime();
+        if (now - sampledNanos >= SAMPLE_NANOS) {
+            sampledNanos = now;
+            clients().forEach(it -> it.sample(now));
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package io.holdfast.server.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Command;
+import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.ClientOrigin;
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.Limits;
+import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.Position;
+import io.holdfast.core.model.RequestIdentity;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ProbableDeadlockTest {
+    private final LockTable table = new LockTable(Limits.DEFAULT);
+    private long index;
+    private long nanos;
+
+    @BeforeEach
+    void raiseLevel() {
+        apply(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+    }
+
+    private void apply(Command... commands) {
+        var unused = table.apply(new Position(++index, nanos), List.of(commands));
+    }
+
+    /** Each request has an owner and a connection of its own. */
+    private void request(String protocol, String owner, String name, String lock) {
+        String origin = new ClientOrigin(protocol, "10.0.0.1:" + index, "", name).encode();
+        apply(new Command.Acquire(
+                new LeaseOwner.OneShot(owner),
+                new LockName(lock),
+                new RequestIdentity.Identified(1, index, nanos),
+                TimeUnit.HOURS.toNanos(1),
+                Bounds.WAIT_FOREVER,
+                ClientOrigin.attach("label", origin)));
+    }
+
+    private void python(int pid, String lock) {
+        request("http", "random-" + index, "Python process host " + pid, lock);
+    }
+
+    private void zooKeeper(String lock) {
+        request("zookeeper", "zookeeper:0xab-" + index, "", lock);
+    }
+
+    private List<String> cycleAfter(long seconds) {
+        nanos += TimeUnit.SECONDS.toNanos(seconds);
+        apply();
+        return ProbableDeadlock.among(ProbableDeadlock.locksOf(table.waitForGraph(100), table)).stream()
+                .map(it -> it.name().value())
+                .toList();
+    }
+
+    @Test
+    void processes_of_two_protocols_are_named_when_they_have_waited_for_five_seconds() {
+        python(1, "0");
+        python(1, "a");
+        zooKeeper("b");
+        python(2, "0"); // it leads to the cycle, but is no part of it
+        python(2, "a");
+        zooKeeper("a");
+        python(1, "b");
+
+        assertThat(cycleAfter(4)).isEmpty();
+        assertThat(cycleAfter(1)).containsExactlyInAnyOrder("a", "b");
+    }
+
+    @Test
+    void threads_of_two_processes_in_one_queue_are_no_deadlock() {
+        python(1, "a");
+        python(2, "a");
+        python(1, "a");
+        python(2, "a");
+
+        assertThat(cycleAfter(60)).isEmpty();
+    }
+
+    @Test
+    void a_chain_of_processes_on_one_host_is_no_deadlock() {
+        python(1, "a");
+        python(2, "b");
+        python(2, "a");
+        python(3, "b");
+        python(3, "a");
+
+        assertThat(cycleAfter(60)).isEmpty();
+    }
+
+    @Test
+    void programs_with_the_same_user_agent_are_not_one_process() {
+        request("http", "w", "curl/8", "a");
+        python(1, "b");
+        python(1, "a");
+        request("http", "x", "curl/8", "b");
+
+        assertThat(cycleAfter(60)).isEmpty();
+    }
+}
