@@ -153,17 +153,17 @@ public final class StrictRequests implements ServerInterceptor {
         @Override
         public Q parse(InputStream in) {
             byte[] bytes;
+            FieldCount count = new FieldCount();
             try {
                 bytes = read(in);
+                count.add(prototype.getDescriptorForType(), CodedInputStream.newInstance(bytes), 0);
             } catch (IOException e) {
                 throw error(unreadable(e));
             }
+            if (count.all > MAX_FIELDS) {
+                throw refuseSize("more than " + MAX_FIELDS + " items", MAX_FIELDS + " items");
+            }
             try {
-                FieldCount count = new FieldCount();
-                count.add(prototype.getDescriptorForType(), CodedInputStream.newInstance(bytes), 0);
-                if (count.all > MAX_FIELDS) {
-                    throw refuseSize("more than " + MAX_FIELDS + " items", MAX_FIELDS + " items");
-                }
                 var parser = count.unknown > MAX_UNKNOWN_FIELDS
                         ? DiscardUnknownFieldsParser.wrap(prototype.getParserForType())
                         : prototype.getParserForType();
@@ -172,7 +172,8 @@ public final class StrictRequests implements ServerInterceptor {
                 return request;
             } catch (IOException e) {
                 List<Violation> texts = new ArrayList<>();
-                findInvalidTexts(prototype.getDescriptorForType(), ByteString.copyFrom(bytes), "", 0, texts);
+                findInvalidTexts(
+                        prototype.getDescriptorForType(), ByteString.copyFrom(bytes), new ArrayList<>(), texts);
                 throw error(texts.isEmpty() ? unreadable(e) : ApiException.invalid(texts));
             }
         }
@@ -263,12 +264,12 @@ public final class StrictRequests implements ServerInterceptor {
         }
     }
 
-    /** Finds the fields whose text is not UTF-8. Protobuf reports only that there is one. */
+    /**
+     * Finds the fields whose text is not UTF-8. Protobuf reports only that there is one. The work is limited because
+     * {@link FieldCount} has accepted the request.
+     */
     private static void findInvalidTexts(
-            Descriptor type, ByteString message, String prefix, int depth, List<Violation> found) {
-        if (depth > MAX_DEPTH) {
-            return;
-        }
+            Descriptor type, ByteString message, List<String> path, List<Violation> found) {
         try {
             CodedInputStream in = message.newCodedInput();
             in.enableAliasing(true); // otherwise each level would keep a copy of the rest
@@ -278,11 +279,14 @@ public final class StrictRequests implements ServerInterceptor {
                 if (field != null && hasLength && field.getType() == FieldDescriptor.Type.STRING) {
                     ByteString text = in.readBytes();
                     if (!text.isValidUtf8()) {
-                        found.add(new Violation(prefix + field.getName(), hex(text) + " (not UTF-8)", "text in UTF-8"));
+                        String name = String.join(".", path) + (path.isEmpty() ? "" : ".") + field.getName();
+                        found.add(new Violation(name, hex(text) + " (not UTF-8)", "text in UTF-8"));
                     }
                 } else if (field != null && hasLength && field.getType() == FieldDescriptor.Type.MESSAGE) {
-                    findInvalidTexts(
-                            field.getMessageType(), in.readBytes(), prefix + field.getName() + ".", depth + 1, found);
+                    ByteString nested = in.readBytes();
+                    path.add(field.getName());
+                    findInvalidTexts(field.getMessageType(), nested, path, found);
+                    path.removeLast();
                 } else {
                     in.skipField(tag);
                 }

@@ -374,13 +374,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         if (body.length <= MessageJson.MAX_QUICK_BYTES) {
             start(request.headers(), route, parse.get());
         } else {
-            parseAndStart(request.headers(), route, parse);
+            parseAndStart(request.headers(), route, body.length, parse);
         }
     }
 
     /** Parses a large body on another thread, so that the other connections of this thread do not wait for it. */
-    private void parseAndStart(HttpHeaders headers, HttpRoute route, Supplier<RequestForm> parse) {
-        CompletableFuture<RequestForm> parsed = CompletableFuture.supplyAsync(parse, site.largeBodyParser());
+    private void parseAndStart(HttpHeaders headers, HttpRoute route, int bytes, Supplier<RequestForm> parse) {
+        CompletableFuture<RequestForm> parsed = site.largeBodies().parse(bytes, parse);
         isParsing = true;
         parsed.whenComplete((message, failure) -> run(() -> {
             isParsing = false;

@@ -123,7 +123,7 @@ public final class HttpDoor implements AutoCloseable {
                 statusPages,
                 security,
                 workers,
-                largeBodyParser,
+                new LargeBodies(largeBodyParser),
                 Math.min(
                         MAX_LARGE_REQUESTS * (long) options.maxRequestBytes(),
                         Math.max(MAX_BUFFER_BYTES, 2L * options.maxRequestBytes())),

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * @param statusPages metrics and health
  * @param security checks access tokens
  * @param workers runs tasks that are too long for the threads of the connections
- * @param largeBodyParser parses large request bodies one after the other, so that they occupy at most one core
+ * @param largeBodies parses large request bodies
  * @param maxHeldBytes maximum size of all requests that are not answered yet
  * @param heldBytes their present size
  * @param eventTexts converts the messages of watches
@@ -32,7 +32,7 @@ record HttpSite(
         StatusPages statusPages,
         DoorSecurity security,
         Executor workers,
-        Executor largeBodyParser,
+        LargeBodies largeBodies,
         long maxHeldBytes,
         AtomicLong heldBytes,
         EventTexts eventTexts,

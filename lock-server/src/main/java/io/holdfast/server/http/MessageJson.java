@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Converts between messages of the API and JSON or query parameters, with the JSON mapping of protobuf. */
 final class MessageJson {
@@ -32,6 +33,12 @@ final class MessageJson {
 
     private static final int MAX_DEPTH = 16;
     private static final int MAX_NUMBER_LENGTH = 40;
+
+    /** Three bytes can become objects of 600, so the size of a body does not limit its memory (invariant I8). */
+    private static final int MAX_VALUES = 131_072;
+
+    /** More than the longest list of a valid request. */
+    private static final int MAX_LIST_ITEMS = 32_768;
 
     /** Finds what protobuf's own parser ignores or reads without a limit: duplicate names, comments, deep nesting. */
     private static final JsonFactory STRICT = JsonFactory.builder()
@@ -116,7 +123,7 @@ final class MessageJson {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
                 throw new IOException("it must begin with {");
             }
-            JsonNode object = value(parser);
+            JsonNode object = value(parser, new AtomicInteger());
             if (parser.nextToken() != null) {
                 throw new IOException("there is more text after its end");
             }
@@ -128,7 +135,10 @@ final class MessageJson {
     }
 
     /** Reads the value that begins with the present token. Numbers keep their digits, so that none is rounded. */
-    private static JsonNode value(JsonParser parser) throws IOException {
+    private static JsonNode value(JsonParser parser, AtomicInteger values) throws IOException {
+        if (values.incrementAndGet() > MAX_VALUES) {
+            throw tooLarge(MAX_VALUES + " values");
+        }
         JsonNodeFactory nodes = JsonNodeFactory.instance;
         return switch (parser.currentToken()) {
             case START_OBJECT -> {
@@ -136,14 +146,17 @@ final class MessageJson {
                 while (parser.nextToken() != JsonToken.END_OBJECT) {
                     String name = text(parser);
                     parser.nextToken();
-                    object.set(name, value(parser));
+                    object.set(name, value(parser, values));
                 }
                 yield object;
             }
             case START_ARRAY -> {
                 ArrayNode array = nodes.arrayNode();
                 while (parser.nextToken() != JsonToken.END_ARRAY) {
-                    array.add(value(parser));
+                    if (array.size() == MAX_LIST_ITEMS) {
+                        throw tooLarge(MAX_LIST_ITEMS + " items in a list");
+                    }
+                    array.add(value(parser, values));
                 }
                 yield array;
             }
@@ -159,6 +172,13 @@ final class MessageJson {
             throw new IOException("a text contains half of a surrogate pair, which is not a character");
         }
         return parser.getText();
+    }
+
+    private static ApiException tooLarge(String limit) {
+        return ApiException.because(
+                ErrorReason.REQUEST_TOO_LARGE,
+                "the body has more than " + limit + "; split it into several requests",
+                Map.of("field", "request", "value", "more than " + limit, "limit", limit));
     }
 
     private static ApiException invalid(String reason) {

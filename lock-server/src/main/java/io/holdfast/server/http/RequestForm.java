@@ -44,6 +44,13 @@ import java.util.stream.Stream;
 final class RequestForm {
     private static final long DEFAULT_TTL_MILLIS = 10_000;
     private static final int MAX_SHOWN_CHARS = 64;
+
+    /** For a number in quotes. The time to convert a number grows with the square of its length. */
+    private static final int MAX_NUMBER_CHARS = 100;
+
+    /** The search for an invalid value parses each value alone, which is slow. */
+    private static final int MAX_CHECKED_VALUES = 2_000;
+
     private static final Pattern UNDERSCORE = Pattern.compile("_([a-z])");
     private static final JsonFormat.Parser PARSER = JsonFormat.parser();
 
@@ -75,7 +82,7 @@ final class RequestForm {
         try {
             PARSER.merge(expand(prototype.getDescriptorForType(), json, "", "").toString(), message);
         } catch (InvalidProtocolBufferException e) {
-            scalars.forEach(RequestForm::check);
+            scalars.stream().limit(MAX_CHECKED_VALUES).forEach(RequestForm::check);
             throw ApiException.because(ErrorReason.INVALID_FIELD, "the request is not valid: " + e.getMessage());
         }
         if (needsTtl() && !names.containsKey("ttl_ms")) {
@@ -223,6 +230,11 @@ final class RequestForm {
     /** Expands the value of a field, or one element of a list. */
     private JsonNode one(FieldDescriptor field, String path, String name, JsonNode value) {
         if (field.getJavaType() != FieldDescriptor.JavaType.MESSAGE) {
+            if (field.getJavaType() != FieldDescriptor.JavaType.STRING
+                    && field.getJavaType() != FieldDescriptor.JavaType.BYTE_STRING
+                    && isLong(value)) {
+                throw invalid(name, shown(value), allowed(field));
+            }
             JsonNode scalar = value;
             if (field.getJavaType() == FieldDescriptor.JavaType.ENUM && value.isTextual()) {
                 String constant = value.asText().toUpperCase(Locale.ROOT).replace('-', '_');
@@ -248,6 +260,11 @@ final class RequestForm {
         ObjectNode full = JsonNodeFactory.instance.objectNode();
         set(full, type.findFieldByName(isOwner ? "id" : "name"), path + ".", name, value);
         return full;
+    }
+
+    /** Protobuf's parser also accepts a number in a list of one item. */
+    private static boolean isLong(JsonNode value) {
+        return (value.isContainerNode() ? value.toString() : value.asText()).length() > MAX_NUMBER_CHARS;
     }
 
     private static JsonNode millis(FieldDescriptor field, String name, JsonNode value) {

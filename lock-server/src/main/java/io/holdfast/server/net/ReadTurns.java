@@ -5,13 +5,15 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
+import java.time.Duration;
 
 /**
  * Limits the bytes that one connection reads before the others of its thread have their turn (invariant I8).
  *
  * <p>Netty reads up to 1 MiB in a turn, which can be 10,000 requests. With hundreds of such connections, a renewal
  * would wait for many seconds. So if many connections are busy, their turns are short, and only some of them get a turn
- * in each pass. A connection that sends little is read in each pass.
+ * in each pass. Bytes say little about work, so their turns also end when the pass has taken some time. A connection
+ * that sends little is read in each pass.
  */
 final class ReadTurns extends AdaptiveRecvByteBufAllocator {
     /** The busy connections share this many bytes in one pass of their thread over its sockets. */
@@ -22,6 +24,9 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
 
     /** In one pass, 16 busy connections get a turn, or a sixteenth of them if that is more. */
     static final int TURNS_PER_PASS = 16;
+
+    /** After this time, the remaining busy connections of a pass wait for the next one. */
+    static final long MAX_PASS_NANOS = Duration.ofMillis(10).toNanos();
 
     /** The default of Netty for sockets. */
     private static final int MAX_READS_PER_TURN = 16;
@@ -44,6 +49,11 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
         int busyBefore;
         int bytes;
 
+        /** The time of the turns of busy connections, and whether it has kept one of them from its turn. */
+        long nanos;
+
+        boolean isCut;
+
         private long lastPlanned;
         private int turnsOfLastPlanned;
 
@@ -61,7 +71,9 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
         }
 
         void end() {
-            number++;
+            number += isCut ? 0 : 1; // the connections that have missed their turn come first
+            isCut = false;
+            nanos = 0;
             busyBefore = busy;
             busy = 0;
             bytes = 0;
@@ -78,14 +90,21 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
             private int turnBytes;
 
             private int readBytes;
+            private boolean wasBusy;
+            private long startNanos;
 
             @Override
             public void reset(ChannelConfig config) {
                 super.reset(config);
                 Pass pass = PASS.get();
-                turnBytes =
-                        pass.number < nextPass ? 0 : Math.max(MIN_TURN_BYTES, (PASS_BYTES - pass.bytes) / pass.crowd());
+                boolean hasTurn = pass.number >= nextPass;
+                if (hasTurn && wasBusy && pass.nanos >= MAX_PASS_NANOS) {
+                    pass.isCut = true;
+                    hasTurn = false;
+                }
+                turnBytes = hasTurn ? Math.max(MIN_TURN_BYTES, (PASS_BYTES - pass.bytes) / pass.crowd()) : 0;
                 readBytes = 0;
+                startNanos = System.nanoTime();
             }
 
             @Override
@@ -108,8 +127,10 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
             public void readComplete() {
                 super.readComplete();
                 sender.received(readBytes);
-                if (turnBytes == 0 || readBytes >= MIN_TURN_BYTES) {
+                wasBusy = turnBytes == 0 || readBytes >= MIN_TURN_BYTES;
+                if (wasBusy) {
                     Pass pass = PASS.get();
+                    pass.nanos += turnBytes == 0 ? 0 : System.nanoTime() - startNanos;
                     nextPass = turnBytes == 0 ? nextPass : pass.planTurn();
                     pass.bytes += readBytes;
                     if (pass.busy++ == 0) {

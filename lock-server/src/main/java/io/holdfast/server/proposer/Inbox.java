@@ -101,6 +101,7 @@ final class Inbox {
     /** Records that an entry ended and answered this many operations. */
     void entryEnded(long nowNanos, long tookNanos, int answered) {
         delay.entryEnded(nowNanos, tookNanos, answered, size(), onKeyspaces.taken());
+        onKeyspaces.entryEnded(tookNanos, config.watchdog().toNanos() / 4);
     }
 
     /** Sets how many callers the last entry answered, if that differs from the number of its operations. */

@@ -22,6 +22,9 @@ final class KeyspaceQueue implements OperationQueue {
     /** The fewest commands that an entry takes, however many were deferred before. */
     private static final int MIN_WINDOW = 16;
 
+    /** Entries with fewer commands are slow for other reasons than their size, such as the disk. */
+    static final int MIN_TIMED_WINDOW = 256;
+
     /** Above this number of waiting commands, the next entry may not have room for all. */
     private static final int BACKLOG = 256;
 
@@ -39,6 +42,9 @@ final class KeyspaceQueue implements OperationQueue {
 
     /** The most commands for the next entry. Keeps commands out of the log that would only be deferred again. */
     private int window = Integer.MAX_VALUE;
+
+    /** The same, so that an entry ends well before its callers are told that the outcome is unknown. */
+    private int timedWindow = 2 * MIN_TIMED_WINDOW;
 
     private int taken;
 
@@ -86,7 +92,7 @@ final class KeyspaceQueue implements OperationQueue {
 
     @Override
     public PendingOperation.@Nullable Write peek() {
-        return size == 0 || taken >= window
+        return size == 0 || taken >= Math.min(window, timedWindow)
                 ? null
                 : line().firstEntry().getValue().commands.element();
     }
@@ -106,6 +112,17 @@ final class KeyspaceQueue implements OperationQueue {
         bytes -= write.bytes();
         taken++;
         return write;
+    }
+
+    /**
+     * Adapts the next entry to the speed of the node. The budget of an entry cannot know that the node has just
+     * started, or shares its processors.
+     */
+    void entryEnded(long tookNanos, long wantedNanos) {
+        if (taken >= MIN_TIMED_WINDOW) {
+            long fitting = taken * wantedNanos / Math.max(1, tookNanos);
+            timedWindow = Math.clamp(fitting, MIN_TIMED_WINDOW, Math.max(timedWindow, 2 * taken));
+        }
     }
 
     /**

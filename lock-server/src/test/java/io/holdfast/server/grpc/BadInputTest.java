@@ -43,6 +43,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
@@ -354,14 +355,29 @@ class BadInputTest {
 
     @Test
     void the_search_for_invalid_texts_does_not_copy_a_request_at_each_level() {
-        ListValue nested = ListValue.newBuilder()
-                .addValues(Value.newBuilder().setStringValue("x".repeat(500_000)))
-                .build();
-        for (int i = 0; i < 60; i++) {
+        assertCheaplyRefused(nest(
+                60,
+                List.of(Value.newBuilder().setStringValue("x".repeat(500_000)).build())));
+    }
+
+    @Test
+    void the_fields_behind_a_branch_that_is_too_deep_are_not_examined() {
+        ListValue wide = nest(48, Collections.nCopies(400_000, Value.getDefaultInstance()));
+
+        assertCheaplyRefused(nest(60, List.of()).toBuilder().mergeFrom(wide).build());
+    }
+
+    private static ListValue nest(int levels, List<Value> values) {
+        ListValue nested = ListValue.newBuilder().addAllValues(values).build();
+        for (int i = 0; i < levels; i++) {
             nested = ListValue.newBuilder()
                     .addValues(Value.newBuilder().setListValue(nested))
                     .build();
         }
+        return nested;
+    }
+
+    private void assertCheaplyRefused(ListValue nested) {
         InputStream request = new ByteArrayInputStream(nested.toByteArray());
         var marshaller = ProtoUtils.marshaller(ListValue.getDefaultInstance());
         var service = ServerServiceDefinition.builder("lists")

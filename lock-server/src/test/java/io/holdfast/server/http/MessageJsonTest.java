@@ -42,6 +42,23 @@ class MessageJsonTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"\"%s\"", "[\"%s\"]"})
+    void a_long_number_in_quotes_is_refused_before_it_is_converted(String form) {
+        String one = "0".repeat(1_000) + "1";
+
+        assertThatThrownBy(() -> acquire("{\"ttlMs\": " + form.replace("%s", one) + "}"))
+                .hasMessageContainingAll("ttlMs", "a whole number");
+    }
+
+    @Test
+    void a_body_with_more_values_than_any_valid_request_is_refused_before_it_is_expanded() {
+        assertThatThrownBy(() -> acquire("{\"a\": [" + "{},".repeat(40_000) + "{}]}"))
+                .hasMessageContaining("more than 32768 items in a list");
+        assertThatThrownBy(() -> acquire("{\"a\": [" + "[1,2,3,4],".repeat(30_000) + "{}]}"))
+                .hasMessageContaining("more than 131072 values");
+    }
+
+    @ParameterizedTest
     @ValueSource(
             strings = {
                 "{",

@@ -41,6 +41,8 @@ class ReadTurnsTest {
     private final AtomicInteger received = new AtomicInteger();
     private final AtomicInteger receivedBeforeLastTurn = new AtomicInteger();
 
+    private volatile Duration work = Duration.ZERO;
+
     /** The connections that each pass has read. */
     private final List<Set<Channel>> passes = new ArrayList<>();
 
@@ -55,7 +57,10 @@ class ReadTurnsTest {
         }
 
         @Override
-        protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
+        protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) throws InterruptedException {
+            if (passes.size() > 1 && passes.size() < 6) {
+                Thread.sleep(work);
+            }
             if (served.add(context.channel())) {
                 receivedBeforeLastTurn.set(received.get());
             }
@@ -90,6 +95,15 @@ class ReadTurnsTest {
 
         assertThat(passes.getFirst()).hasSize(CONNECTIONS); // none was busy before
         assertThat(passes.subList(1, passes.size())).allMatch(it -> it.size() <= ReadTurns.TURNS_PER_PASS);
+    }
+
+    @Test
+    void a_busy_connection_with_expensive_requests_ends_the_pass_for_other_busy_ones() throws IOException {
+        work = Duration.ofNanos(ReadTurns.MAX_PASS_NANOS);
+
+        sendAtOnce();
+
+        assertThat(passes.subList(2, 5)).allMatch(it -> it.size() == 1);
     }
 
     private void sendAtOnce() throws IOException {

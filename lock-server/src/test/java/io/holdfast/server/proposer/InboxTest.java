@@ -110,6 +110,24 @@ class InboxTest {
     }
 
     @Test
+    void entries_take_fewer_keyspace_commands_while_they_take_long() {
+        Duration watchdog = Duration.ofSeconds(1);
+        inbox = new Inbox(new ProposerConfig(
+                Duration.ZERO, Duration.ZERO, Duration.ZERO, watchdog, 10_000, Integer.MAX_VALUE, 10_000));
+        offer(ON_KEYSPACE, 1, 10_000);
+
+        List<Integer> sizes = Stream.of(10, 10, 500, 5_000, 5_000, 10, 10)
+                .map(millis -> {
+                    int size = nextEntry().size();
+                    inbox.entryEnded(0, Duration.ofMillis(millis).toNanos(), size);
+                    return size;
+                })
+                .toList();
+
+        assertThat(sizes).containsExactly(512, 1_024, 2_048, 1_024, 256, 256, 512);
+    }
+
+    @Test
     void renewals_leave_a_quarter_of_an_entry_to_other_commands_and_use_what_remains() {
         offer(HELD, 10, MAX_QUEUED);
         offer(OTHER, 10, 5);

@@ -336,7 +336,11 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
             isAnswered = true;
             closeIfIdle(channel);
             var unused = write(last, bytes).addListener(sent -> {
-                if (!isHttp2 && (!keepsAlive || isPipelined)) {
+                if (isHttp2 && call != null) {
+                    // The client can leave its side of the stream open, and nothing counts the call any more.
+                    call.close();
+                    exchange = null;
+                } else if (!isHttp2 && (!keepsAlive || isPipelined)) {
                     var unusedToo = channel.close();
                 }
             });
