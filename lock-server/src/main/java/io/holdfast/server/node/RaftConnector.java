@@ -237,6 +237,11 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     }
 
     @Override
+    public void beforeApply() {
+        Objects.requireNonNull(proposer).beforeApply();
+    }
+
+    @Override
     public void onApplied(Entry entry, Applied applied, LockTable table) {
         deliversAnswers = Objects.requireNonNull(proposer).hasFewAnswers(entry, applied) && answers.claim();
         Objects.requireNonNull(proposer).onApplied(entry, applied, table);

@@ -101,7 +101,11 @@ final class Inbox {
     /** Records that an entry ended and answered this many operations. */
     void entryEnded(long nowNanos, long tookNanos, int answered) {
         delay.entryEnded(nowNanos, tookNanos, answered, size(), onKeyspaces.taken());
-        onKeyspaces.entryEnded(tookNanos, config.watchdog().toNanos() / 4);
+    }
+
+    /** Records how long the lock table needed for the last entry. A renewal waits for up to three such entries. */
+    void applyTook(long nanos) {
+        onKeyspaces.applyTook(nanos, config.watchdog().toNanos() / 16);
     }
 
     /** Sets how many callers the last entry answered, if that differs from the number of its operations. */

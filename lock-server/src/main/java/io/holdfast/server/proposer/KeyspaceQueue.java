@@ -22,8 +22,10 @@ final class KeyspaceQueue implements OperationQueue {
     /** The fewest commands that an entry takes, however many were deferred before. */
     private static final int MIN_WINDOW = 16;
 
-    /** Entries with fewer commands are slow for other reasons than their size, such as the disk. */
-    static final int MIN_TIMED_WINDOW = 256;
+    /** The limit by time starts at the first number of commands, and never falls below the second. */
+    private static final int FIRST_TIMED_WINDOW = 128;
+
+    private static final int MIN_TIMED_WINDOW = 64;
 
     /** Above this number of waiting commands, the next entry may not have room for all. */
     private static final int BACKLOG = 256;
@@ -44,7 +46,7 @@ final class KeyspaceQueue implements OperationQueue {
     private int window = Integer.MAX_VALUE;
 
     /** The same, so that an entry ends well before its callers are told that the outcome is unknown. */
-    private int timedWindow = 2 * MIN_TIMED_WINDOW;
+    private int timedWindow = FIRST_TIMED_WINDOW;
 
     private int taken;
 
@@ -118,7 +120,7 @@ final class KeyspaceQueue implements OperationQueue {
      * Adapts the next entry to the speed of the node. The budget of an entry cannot know that the node has just
      * started, or shares its processors.
      */
-    void entryEnded(long tookNanos, long wantedNanos) {
+    void applyTook(long tookNanos, long wantedNanos) {
         if (taken >= MIN_TIMED_WINDOW) {
             long fitting = taken * wantedNanos / Math.max(1, tookNanos);
             timedWindow = Math.clamp(fitting, MIN_TIMED_WINDOW, Math.max(timedWindow, 2 * taken));
@@ -146,7 +148,7 @@ final class KeyspaceQueue implements OperationQueue {
             bytes += write.bytes();
         }
         // Without a backlog, the next entry takes all commands anyway.
-        if (!deferred.isEmpty() || size > Math.min(window, BACKLOG)) {
+        if (!deferred.isEmpty() || size > Math.min(Math.min(window, timedWindow), BACKLOG)) {
             moveHoldersAhead(isFromHolder);
         }
     }

@@ -72,6 +72,9 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     // The feature level never falls, so an old value refuses too many commands at most.
     private volatile Level level = new Level(1, new CommandLevels(List.of()), 0, 0);
 
+    /** When this node began to apply the last entry. Only the thread that applies entries uses it. */
+    private OptionalLong applyStartNanos = OptionalLong.empty();
+
     // Guards the fields below. Not held while the log is called or answers are delivered.
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition entryEnded = lock.newCondition();
@@ -568,6 +571,11 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     }
 
     @Override
+    public void beforeApply() {
+        applyStartNanos = OptionalLong.of(nanoTime.getAsLong());
+    }
+
+    @Override
     public void onApplied(Entry entry, Applied applied, LockTable table) {
         updateFeatureLevel(table);
         InFlightEntry own;
@@ -582,6 +590,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             }
             // Before the entry ends, because its end starts the next one.
             if (inFlight != null && inFlight.proposalId == entry.proposalId()) {
+                applyStartNanos.ifPresent(start -> inbox.applyTook(nanoTime.getAsLong() - start));
                 refused = inbox.entryApplied(
                         inFlight.isOverdue ? List.of() : deferred(inFlight.batch, applied), table::isFromHolder);
             }

@@ -111,7 +111,7 @@ class InboxTest {
 
     @Test
     void entries_take_fewer_keyspace_commands_while_they_take_long() {
-        Duration watchdog = Duration.ofSeconds(1);
+        Duration watchdog = Duration.ofSeconds(4);
         inbox = new Inbox(new ProposerConfig(
                 Duration.ZERO, Duration.ZERO, Duration.ZERO, watchdog, 10_000, Integer.MAX_VALUE, 10_000));
         offer(ON_KEYSPACE, 1, 10_000);
@@ -119,12 +119,12 @@ class InboxTest {
         List<Integer> sizes = Stream.of(10, 10, 500, 5_000, 5_000, 10, 10)
                 .map(millis -> {
                     int size = nextEntry().size();
-                    inbox.entryEnded(0, Duration.ofMillis(millis).toNanos(), size);
+                    inbox.applyTook(Duration.ofMillis(millis).toNanos());
                     return size;
                 })
                 .toList();
 
-        assertThat(sizes).containsExactly(512, 1_024, 2_048, 1_024, 256, 256, 512);
+        assertThat(sizes).containsExactly(128, 256, 512, 256, 64, 64, 128);
     }
 
     @Test

@@ -88,6 +88,7 @@ final class GuardedTable {
         lock.lock();
         try {
             LockTable table = current().table();
+            listener.beforeApply();
             Applied applied = table.apply(
                     new Position(position.getIndex(), entry.leaseTimeNanos(), entry.wallTimeMillis()),
                     entry.commands());

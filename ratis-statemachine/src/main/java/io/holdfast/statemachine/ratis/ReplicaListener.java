@@ -11,6 +11,9 @@ import io.holdfast.statemachine.codec.Entry;
  * not block.
  */
 public interface ReplicaListener {
+    /** Precedes each {@link #onApplied} on the same thread, just before the lock table executes the entry. */
+    default void beforeApply() {}
+
     /**
      * A log entry was applied.
      *
