@@ -26,6 +26,8 @@ export interface LockOptions {
   progressWithinMs?: number;
 }
 
+/** @internal More than a timer can wait, so no timer may get a time that grows with the TTL. */
+export const MAX_TTL_MS = 400 * 86_400_000;
 const OPTIONS = ["ttlMs", "waitMs", "signal", "shared", "capacity", "permits", "value", "label", "progressWithinMs"];
 const MAX_OPEN_WAITS = 32; // requests that a node keeps open until the grant; further waits poll
 const MAX_WAITS_PER_LOCK = 4; // in the queue of the cluster; further ones queue in this process
@@ -69,7 +71,7 @@ export class Acquire {
     if (capacity === undefined ? permits !== undefined : shared) {
       throw new InvalidArgument("permits needs a capacity, and a semaphore cannot be shared");
     }
-    this.request = new Request(names, Math.floor(millis("ttlMs", options.ttlMs ?? 10_000, 100, 86_400_000)));
+    this.request = new Request(names, Math.floor(millis("ttlMs", options.ttlMs ?? 10_000, 100, MAX_TTL_MS)));
     this.#end = performance.now() + millis("waitMs", options.waitMs ?? Infinity, 0, Infinity);
     this.progressWithinMs = millis("progressWithinMs", options.progressWithinMs ?? Infinity, 1, Infinity);
     const terms =

@@ -1,6 +1,6 @@
 // The client.
 import { setMaxListeners } from "node:events";
-import { Acquire, Waits, checkOptions, type LockOptions } from "./acquire.js";
+import { Acquire, MAX_TTL_MS, Waits, checkOptions, type LockOptions } from "./acquire.js";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, finished, millis } from "./errors.js";
 import { Held } from "./held.js";
 import { Lease, Leases } from "./leases.js";
@@ -103,7 +103,7 @@ export class Client implements AsyncDisposable {
   /** Takes a lock for `ttlMs`, without renewal or release. Returns its token, or null if the lock is held. */
   async lease(name: string, options: { ttlMs: number; value?: string; label?: string }): Promise<bigint | null> {
     checkKeys("option", options, ["ttlMs", "value", "label"]);
-    millis("ttlMs", options.ttlMs, 100, 86_400_000);
+    millis("ttlMs", options.ttlMs, 100, MAX_TTL_MS);
     const keep = (_: Acquire, grant: Answer) => BigInt(grant.body.granted!.token);
     return orNull(this.#acquire([name], { ...options, waitMs: 0 }, keep));
   }

@@ -19,6 +19,7 @@ Seconds = Union[float, timedelta]
 
 MAX_OPEN_WAITS = 32  # requests that a node keeps open until the grant; further waits poll
 _MAX_WAITS_PER_LOCK = 4  # in the queue of the cluster; further ones queue in this process
+_MAX_TTL_SECONDS = 400 * 86_400
 _MAX_OPEN_SECONDS = 5
 _MAX_POLL_PAUSE = 1
 _MIN_ATTEMPT_SECONDS = 0.5
@@ -110,7 +111,7 @@ class Acquire:
                 raise InvalidArgument(f"name is {name!r}; it must be a string")
         if (shared and capacity is not None) or (permits != 1 and capacity is None):
             raise InvalidArgument("permits needs a capacity, and a semaphore cannot be shared")
-        self.request = Request(names, round(seconds("ttl", ttl, 0.1, 86_400), 3))
+        self.request = Request(names, round(seconds("ttl", ttl, 0.1, _MAX_TTL_SECONDS), 3))
         self.lease: Lease | None = None
         self._process, self._is_renewed = process, is_renewed
         self._max_wait = math.inf if wait is None else seconds("wait", wait, 0)

@@ -10,7 +10,7 @@ final class OptionNamesTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "ttl_ms is 0 ms; it must be 100 ms to 24 h | --ttl is 0 ms; it must be 100 ms to 24 h",
+                "ttl_ms is 0 ms; it must be 100 ms to 400 days | --ttl is 0 ms; it must be 100 ms to 400 days",
                 "owner.id is empty; it must be 1 to 256 bytes | --owner is empty; it must be 1 to 256 bytes",
                 "name is empty; it must be text; terms.permits is 3; it must be 1 | NAME is empty; it must be text; --permits is 3; it must be 1",
                 "wants[1].name is \"x\" once more | NAME 2 is \"x\" once more",

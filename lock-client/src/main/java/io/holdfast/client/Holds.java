@@ -192,7 +192,8 @@ public final class Holds {
      * @param token if present, the lock is handed over only if it has this token
      * @param to the next holder: an open session or a one-shot owner. If it waits for the lock, its acquire is granted;
      *     otherwise its first acquire in the same mode finds that it holds the lock
-     * @param ttl the lease of a one-shot owner that does not wait for the lock, 100 ms to 24 h; ignored for a session
+     * @param ttl the lease of a one-shot owner that does not wait for the lock, 100 ms to 400 days; ignored for a
+     *     session
      * @param label describes the next holder for people, up to 256 bytes
      * @return handed over, or why not
      * @throws HoldfastException if no leader answers in time, or the request is invalid

@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * @param name the lock, 1 to 512 bytes of UTF-8 without control characters
  * @param owner who will hold the lock
- * @param ttl how long the lease of a one-shot owner lasts without a renewal, 100 ms to 24 h; a session has its own
+ * @param ttl how long the lease of a one-shot owner lasts without a renewal, 100 ms to 400 days; a session has its own
  * @param maxWait how long to wait in the queue; zero does not wait, {@link #FOREVER} has no limit
  * @param label describes the holder for people, up to 256 bytes; if empty, people see user, host, process id and name
  *     of this program
@@ -52,7 +52,7 @@ public record LockRequest(
     /**
      * {@return a copy with another TTL}
      *
-     * @param other 100 ms to 24 h
+     * @param other 100 ms to 400 days
      */
     public LockRequest withTtl(Duration other) {
         return new LockRequest(name, owner, other, maxWait, label, requestId, terms, allowsDeadlock);

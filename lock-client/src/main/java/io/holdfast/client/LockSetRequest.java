@@ -13,7 +13,7 @@ import java.util.Optional;
  *
  * @param wants the locks, 2 to 128, each once, in any order
  * @param owner who will hold the locks
- * @param ttl how long the lease of a one-shot owner lasts without a renewal, 100 ms to 24 h; a session has its own
+ * @param ttl how long the lease of a one-shot owner lasts without a renewal, 100 ms to 400 days; a session has its own
  * @param maxWait how long to wait in the queues; zero does not wait, {@link LockRequest#FOREVER} has no limit
  * @param label describes the holder for people, up to 256 bytes; if empty, people see user, host, process id and name
  *     of this program
@@ -81,7 +81,7 @@ public record LockSetRequest(
     /**
      * {@return a copy with another TTL}
      *
-     * @param other 100 ms to 24 h
+     * @param other 100 ms to 400 days
      */
     public LockSetRequest withTtl(Duration other) {
         return new LockSetRequest(wants, owner, other, maxWait, label, requestId, allowsDeadlock);

@@ -49,7 +49,7 @@ public final class Sessions {
     /**
      * Opens a session with a random id.
      *
-     * @param ttl how long its lease lasts without a renewal, 100 ms to 24 h
+     * @param ttl how long its lease lasts without a renewal, 100 ms to 400 days
      * @param label describes the session for people; if empty, people see user, host, process id and name of this
      *     program
      * @return the session
@@ -63,7 +63,7 @@ public final class Sessions {
     /**
      * Opens a session with a random id and more details.
      *
-     * @param ttl how long its lease lasts without a renewal, 100 ms to 24 h
+     * @param ttl how long its lease lasts without a renewal, 100 ms to 400 days
      * @param label describes the session for people; if empty, people see user, host, process id and name of this
      *     program
      * @param metadata more information for administrators, up to 1,024 bytes

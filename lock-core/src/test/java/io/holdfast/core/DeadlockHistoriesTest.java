@@ -59,7 +59,7 @@ class DeadlockHistoriesTest {
         LockTable table = new LockTable(Limits.DEFAULT);
         apply(table, new Command.RaiseFeatureLevel(2));
         for (int i = 0; i < SESSIONS; i++) {
-            apply(table, new Command.OpenSession(new SessionId(0, i), 0, Bounds.MAX_TTL_NANOS, "s" + i));
+            apply(table, new Command.OpenSession(new SessionId(0, i), 0, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, "s" + i));
         }
         for (int i = 0; i < 20; i++) {
             step(table, random);
@@ -151,7 +151,7 @@ class DeadlockHistoriesTest {
 
     private static Command acquire(
             LeaseOwner owner, List<RequestedLock> requestedLocks, RequestIdentity request, boolean allowDeadlock) {
-        long ttl = Bounds.MAX_TTL_NANOS;
+        long ttl = Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS;
         return requestedLocks.size() > 1
                 ? new Command.AcquireAll(
                         owner, requestedLocks, request, ttl, Bounds.WAIT_FOREVER, "", allowDeadlock, "")

@@ -13,13 +13,20 @@ import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
+import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.RequestId;
+import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.core.model.RequestedLock;
+import io.holdfast.core.model.SessionId;
 import io.holdfast.core.view.HoldView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 
 /** Leases in lease time: how they start, are renewed, and end. */
@@ -70,9 +77,11 @@ class ExpiryTest {
     }
 
     @Test
-    void etcd_9374_a_ttl_of_up_to_24_hours_is_exact_and_a_longer_one_is_refused() {
-        store.tries("k", "A", ofHours(24));
-        store.pass(ofHours(24).minusNanos(1));
+    void etcd_9374_a_ttl_of_up_to_400_days_is_exact_and_a_longer_one_is_refused() {
+        store.run(new Command.RaiseFeatureLevel(FeatureLevel.CLOSED_GATES));
+        store.tries("k", "A", Duration.ofDays(400));
+        store.pass(Duration.ofDays(400).minusNanos(1));
+        assertThat(store.restored().holder("k")).contains("A");
         assertThat(store.holder("k")).contains("A");
         store.pass(ofNanos(1));
         assertThat(store.isEmpty()).isTrue();
@@ -83,6 +92,28 @@ class ExpiryTest {
             assertThatThrownBy(() -> store.session(ttl)).isInstanceOf(IllegalArgumentException.class);
         }
         assertThat(store.isEmpty()).isTrue();
+    }
+
+    @Test
+    void each_command_with_a_ttl_above_a_day_needs_feature_level_9() {
+        long day = ofHours(24).toNanos();
+        LeaseOwner.OneShot owner = new LeaseOwner.OneShot("A");
+        LockName name = new LockName("k");
+        RequestIdentity request = new RequestIdentity.Identified(new RequestId(1, 2), 0);
+        List<RequestedLock> set = List.of(
+                new RequestedLock(name, HoldTerms.PLAIN), new RequestedLock(new LockName("l"), HoldTerms.PLAIN));
+        LongFunction<List<Command>> commands = ttl -> List.of(
+                new Command.OpenSession(new SessionId(0, 1), 0, ttl, ""),
+                new Command.Acquire(owner, name, request, ttl, 0, ""),
+                new Command.AcquireAll(owner, set, request, ttl, 0, "", false, ""),
+                new Command.HandOff(owner, name, request, Optional.empty(), new LeaseOwner.OneShot("B"), ttl, ""),
+                new Command.RenewHold(owner, name, Optional.empty(), ttl));
+        store.run(new Command.RaiseFeatureLevel(FeatureLevel.ZOOKEEPER));
+
+        assertThat(commands.apply(day)).allMatch(it -> it.featureLevel() <= 2);
+        assertThat(commands.apply(day + 1))
+                .extracting(store::run)
+                .containsOnly(new Outcome.FeatureLevelTooLow(FeatureLevel.CLOSED_GATES, FeatureLevel.ZOOKEEPER));
     }
 
     @Test

@@ -48,16 +48,20 @@ class LongQueueTest {
     void queue() throws ReflectiveOperationException {
         move(0);
         state.raiseFeatureLevel(2, 0);
-        leases.open(new Command.OpenSession(ASKER.session(), 0, Bounds.MAX_TTL_NANOS, ""));
+        leases.open(new Command.OpenSession(ASKER.session(), 0, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, ""));
         run(acquire(ASKER, MINE, 0, Bounds.WAIT_FOREVER));
-        run(acquire(new LeaseOwner.OneShot("waits for mine"), MINE, Bounds.MAX_TTL_NANOS, Bounds.WAIT_FOREVER));
-        run(acquire(owner("holder"), K, Bounds.MAX_TTL_NANOS, 0));
-        run(acquire(owner("first"), K, Bounds.MAX_TTL_NANOS, Bounds.WAIT_FOREVER));
-        run(acquire(owner("second"), K, Bounds.MAX_TTL_NANOS, Bounds.WAIT_FOREVER));
+        run(acquire(
+                new LeaseOwner.OneShot("waits for mine"),
+                MINE,
+                Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS,
+                Bounds.WAIT_FOREVER));
+        run(acquire(owner("holder"), K, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, 0));
+        run(acquire(owner("first"), K, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, Bounds.WAIT_FOREVER));
+        run(acquire(owner("second"), K, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, Bounds.WAIT_FOREVER));
         addWaiters("a");
-        run(acquire(owner("times out"), K, Bounds.MAX_TTL_NANOS, SECOND));
+        run(acquire(owner("times out"), K, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, SECOND));
         run(acquire(owner("expires"), K, SECOND, Bounds.WAIT_FOREVER));
-        run(acquire(owner("gives up"), K, Bounds.MAX_TTL_NANOS, Bounds.WAIT_FOREVER));
+        run(acquire(owner("gives up"), K, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, Bounds.WAIT_FOREVER));
         addWaiters("b");
         for (QueuedWaiter waiter : lock().queue.all()) {
             if (waiter.lease.owner().toString().startsWith("other")) {
@@ -69,7 +73,7 @@ class LongQueueTest {
 
     private void addWaiters(String part) {
         for (int i = 0; i < OTHERS / 2; i++) {
-            run(acquire(owner("other " + part + i), K, Bounds.MAX_TTL_NANOS, Bounds.WAIT_FOREVER));
+            run(acquire(owner("other " + part + i), K, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, Bounds.WAIT_FOREVER));
         }
     }
 
@@ -129,7 +133,7 @@ class LongQueueTest {
 
     @Test
     void a_further_waiter_joins_a_long_queue_without_reading_the_others() {
-        Command.Acquire acquire = acquire(owner("last"), K, Bounds.MAX_TTL_NANOS, Bounds.WAIT_FOREVER);
+        Command.Acquire acquire = acquire(owner("last"), K, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, Bounds.WAIT_FOREVER);
         assertThat(run(acquire)).isInstanceOf(Outcome.Queued.class);
         assertThat(run(acquire)).isInstanceOf(Outcome.Queued.class);
         assertThat(requests.currentOutcome(acquire)).isInstanceOf(Outcome.Queued.class);
@@ -145,7 +149,13 @@ class LongQueueTest {
     @Test
     void a_hand_off_to_a_waiter_in_the_middle_reads_no_other_waiter() {
         run(new Command.HandOff(
-                owner("holder"), K, request(), Optional.empty(), owner("gives up"), Bounds.MAX_TTL_NANOS, ""));
+                owner("holder"),
+                K,
+                request(),
+                Optional.empty(),
+                owner("gives up"),
+                Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS,
+                ""));
         assertThat(state.takeEvents()).hasSize(1);
     }
 

@@ -17,7 +17,7 @@ import java.util.Optional;
 /** A lock table with many leases, and the log that feeds it. For one thread. */
 final class BenchmarkStore {
     /** Longer than any measurement moves lease time. */
-    static final long TTL_NANOS = Bounds.MAX_TTL_NANOS;
+    static final long TTL_NANOS = Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS;
 
     static final long WALL_TIME_MILLIS = 1_797_638_400_000L;
 

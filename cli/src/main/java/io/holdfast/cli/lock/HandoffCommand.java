@@ -49,7 +49,7 @@ public final class HandoffCommand extends TokenCommand {
             paramLabel = "DURATION",
             defaultValue = "10s",
             converter = Durations.Converter.class,
-            description = "Lease time of the new owner, 100ms to 24h (default: 10s).")
+            description = "Lease time of the new owner, 100ms to 400d (default: 10s).")
     private Duration ttl = Duration.ofSeconds(10);
 
     @Option(

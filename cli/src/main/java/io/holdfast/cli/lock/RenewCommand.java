@@ -47,7 +47,7 @@ public final class RenewCommand extends TokenCommand {
             names = "--ttl",
             paramLabel = "DURATION",
             converter = Durations.Converter.class,
-            description = "A new lease time, 100ms to 24h (default: unchanged).")
+            description = "A new lease time, 100ms to 400d (default: unchanged).")
     private @Nullable Duration ttl;
 
     @Override

@@ -17,6 +17,7 @@ import io.holdfast.client.LockInfo;
 import io.holdfast.client.Notice;
 import io.holdfast.client.Revocation;
 import io.holdfast.client.TokenCheck;
+import io.holdfast.core.model.Bounds;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ import picocli.CommandLine.Spec;
             "  holdfast revoke orders/42 --if-token 1376256 --reason 'host replaced' --yes"
         })
 public final class RevokeCommand extends ClientCommand {
-    private static final Duration LONGEST_LEASE = Duration.ofHours(24);
+    private static final Duration LONGEST_LEASE = Duration.ofNanos(Bounds.MAX_TTL_NANOS);
     private static final String ETCD_LABEL = "etcd client";
     private static final String ZOOKEEPER_LABEL = "ZooKeeper client";
 

@@ -19,7 +19,7 @@ public final class LeaseOptions {
             paramLabel = "DURATION",
             defaultValue = "10s",
             converter = Durations.Converter.class,
-            description = "Lease time, 100ms to 24h (default: 10s).")
+            description = "Lease time, 100ms to 400d (default: 10s).")
     private Duration ttl = Duration.ofSeconds(10);
 
     @Option(names = "--label", paramLabel = "TEXT", description = "Shown to people as the holder (default: user@host).")

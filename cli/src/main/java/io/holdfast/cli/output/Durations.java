@@ -60,6 +60,9 @@ public final class Durations {
         if (millis < 60_000) {
             return String.format(Locale.ROOT, "%.1fs", Math.floor(millis / 100.0) / 10);
         }
+        if (duration.toDays() >= 2) {
+            return duration.toDays() + "d " + duration.toHoursPart() + "h";
+        }
         long seconds = millis / 1_000;
         return seconds < 3_600
                 ? seconds / 60 + "m " + seconds % 60 + "s"

@@ -33,9 +33,9 @@ import org.slf4j.LoggerFactory;
  * <p>{@code lockAtMostFor} is the lease of the lock, and {@code lockAtLeastFor} is a second lease that starts when the
  * job ends earlier. The cluster measures both. The wall clocks of the hosts have no influence.
  *
- * <p>A lease lasts 24 h at most. For a longer {@code lockAtMostFor}, the provider renews it while its process lives;
- * ShedLock allows a provider to free the lock of a dead process earlier. A longer {@code lockAtLeastFor} is refused,
- * because it must also hold after the process has ended.
+ * <p>If {@code lockAtMostFor} is above 24 h, the lease lasts 24 h or {@code lockAtLeastFor}, whichever is longer, and
+ * the provider renews it while its process lives. ShedLock allows a provider to free the lock of a dead process
+ * earlier.
  *
  * <p>If no node answers, the job is skipped, and the provider logs a warning. If the lock of a running job is revoked,
  * the provider notices that within 3 s and interrupts the thread of the job.
@@ -88,13 +88,16 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
      *
      * @param configuration the name and the durations
      * @return the lock; empty if another host holds it, no node answers, or the thread is interrupted
-     * @throws HoldfastException.InvalidArgument if {@code lockAtLeastFor} is longer than 24 h, or the name is invalid
+     * @throws HoldfastException.InvalidArgument if {@code lockAtLeastFor} is longer than 400 days, or the name is
+     *     invalid
+     * @throws HoldfastException.FeatureLevelTooLow if {@code lockAtLeastFor} is longer than 24 h, and the cluster is
+     *     below feature level 9. A node of an earlier version causes {@code InvalidArgument} instead
      */
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
         String name = configuration.getName();
         requireLockAtLeastForFits(configuration);
-        LockRequest request = LockRequest.of(name).withTtl(JobLease.ttl(configuration.getLockAtMostFor()));
+        LockRequest request = LockRequest.of(name).withTtl(JobLease.ttl(configuration));
         try {
             releaseUnanswered(name);
             Acquisition result = client.acquire(request);
@@ -115,7 +118,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
             if (!(result instanceof Acquisition.NotGranted no && no.reason() == Acquisition.Reason.HELD)) {
                 LOG.warn("Job {} is skipped, because its lock was not granted: {}", name, result);
             }
-        } catch (HoldfastException.InvalidArgument e) {
+        } catch (HoldfastException.InvalidArgument | HoldfastException.FeatureLevelTooLow e) {
             throw e;
         } catch (HoldfastException e) {
             if (e.mayHaveTakenEffect()) {
@@ -161,7 +164,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
             throw new HoldfastException.InvalidArgument(
                     "lockAtLeastFor",
                     "lockAtLeastFor of job " + configuration.getName() + " is " + configuration.getLockAtLeastFor()
-                            + "; it must be at most 24 h, because the cluster keeps no lock for longer after its"
+                            + "; it must be at most 400 days, because the cluster keeps no lock for longer after its"
                             + " process has ended");
         }
     }
@@ -261,7 +264,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
         @Override
         protected Optional<SimpleLock> doExtend(LockConfiguration extended) {
             requireLockAtLeastForFits(extended);
-            Duration ttl = JobLease.ttl(extended.getLockAtMostFor());
+            Duration ttl = JobLease.ttl(extended);
             Grant before = run.lease.grant();
             run.lease.setExtending(true);
             try {

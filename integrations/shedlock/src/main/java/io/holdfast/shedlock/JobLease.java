@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import net.javacrumbs.shedlock.core.LockConfiguration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +26,10 @@ final class JobLease {
     static final Duration SHORTEST = Duration.ofMillis(100);
 
     /** The longest lease of the cluster. */
-    static final Duration LONGEST = Duration.ofHours(24);
+    static final Duration LONGEST = Duration.ofDays(400);
+
+    /** A longer {@code lockAtMostFor} is kept by renewals, so that a dead process blocks its job for a day at most. */
+    private static final Duration RENEWED_TTL = Duration.ofHours(24);
 
     /** A lease that ends before {@code lockAtMostFor} is renewed when less than this is left. */
     private static final Duration RENEW_BELOW = Duration.ofHours(23);
@@ -43,7 +47,8 @@ final class JobLease {
      */
     private record Period(Grant grant, long startNanos, Duration lockAtMostFor, boolean isCovered) {
         static Period from(Grant grant, Duration lockAtMostFor) {
-            return new Period(grant, nowNanos(grant), lockAtMostFor, lockAtMostFor.compareTo(LONGEST) <= 0);
+            boolean isCovered = lockAtMostFor.compareTo(RENEWED_TTL) <= 0 || lockAtMostFor.compareTo(grant.ttl()) <= 0;
+            return new Period(grant, nowNanos(grant), lockAtMostFor, isCovered);
         }
 
         /** The client's monotonic clock is only visible as the time that is left of a grant, until its deadline. */
@@ -93,10 +98,15 @@ final class JobLease {
         thread.start();
     }
 
-    /** {@return the nearest TTL that the cluster accepts} */
-    static Duration ttl(Duration wanted) {
-        if (wanted.compareTo(LONGEST) > 0) {
-            return LONGEST;
+    /** {@return the TTL for a job} It covers {@code lockAtLeastFor}, which must also hold if the process dies. */
+    static Duration ttl(LockConfiguration job) {
+        Duration ttl = ttl(job.getLockAtMostFor());
+        return ttl.compareTo(job.getLockAtLeastFor()) < 0 ? job.getLockAtLeastFor() : ttl;
+    }
+
+    private static Duration ttl(Duration wanted) {
+        if (wanted.compareTo(RENEWED_TTL) > 0) {
+            return RENEWED_TTL;
         }
         return wanted.compareTo(SHORTEST) < 0 ? SHORTEST : wanted;
     }
@@ -194,7 +204,7 @@ final class JobLease {
                                 renewed.grant(),
                                 before.startNanos(),
                                 before.lockAtMostFor(),
-                                rest.compareTo(LONGEST) <= 0));
+                                rest.compareTo(RENEWED_TTL) <= 0));
             }
         } catch (HoldfastException.ClientClosed e) {
             throw e;

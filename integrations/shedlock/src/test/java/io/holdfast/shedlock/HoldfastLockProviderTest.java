@@ -2,6 +2,7 @@ package io.holdfast.shedlock;
 
 import static io.holdfast.shedlock.HoldfastLockProvider.excludesRevocation;
 import static java.time.Duration.ZERO;
+import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
@@ -163,6 +164,21 @@ class HoldfastLockProviderTest {
     }
 
     @Test
+    void a_monthly_job_keeps_its_lock_without_renewals_while_it_runs_and_afterwards() throws InterruptedException {
+        HoldfastClient observer = holdfast.newClient();
+        SimpleLock lock = take(provider, ofDays(36), ofDays(35));
+        assertThat(observer.get("job", false).orElseThrow().holders().get(0).remaining())
+                .isEqualTo(ofDays(35));
+        holdfast.advance(ofHours(1));
+
+        lock.unlock();
+        worker.close();
+
+        assertThat(observer.get("job", false).orElseThrow().holders().get(0).remaining())
+                .isEqualTo(ofDays(35).minusHours(1));
+    }
+
+    @Test
     void a_daily_job_runs_once_a_day() {
         take(provider, ofHours(25), ofHours(23)).unlock();
         worker.close();
@@ -235,13 +251,13 @@ class HoldfastLockProviderTest {
 
     @Test
     void a_lockAtLeastFor_above_the_longest_lease_is_refused_before_the_job_runs() {
-        assertThatThrownBy(() -> take(provider, ofHours(26), ofHours(25)))
+        assertThatThrownBy(() -> take(provider, ofDays(402), ofDays(401)))
                 .isInstanceOf(HoldfastException.InvalidArgument.class)
-                .hasMessageContainingAll("lockAtLeastFor", "PT25H", "24 h");
+                .hasMessageContainingAll("lockAtLeastFor", "PT9624H", "400 days");
         assertThat(isFree(other)).isTrue();
 
         SimpleLock lock = take(provider, ofHours(1), ZERO);
-        assertThatThrownBy(() -> lock.extend(ofHours(26), ofHours(25))).hasMessageContaining("lockAtLeastFor");
+        assertThatThrownBy(() -> lock.extend(ofDays(402), ofDays(401))).hasMessageContaining("lockAtLeastFor");
         assertThat(isFree(other)).isFalse();
     }
 

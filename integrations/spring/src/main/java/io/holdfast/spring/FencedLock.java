@@ -46,7 +46,7 @@ public class FencedLock implements Lock {
     /**
      * Waits until the current thread holds the lock.
      *
-     * @param ttl how long the lock stays locked after this process has died, 100 ms to 24 h. If the thread already
+     * @param ttl how long the lock stays locked after this process has died, 100 ms to 400 days. If the thread already
      *     holds the lock, its TTL does not change
      */
     public void lock(Duration ttl) {

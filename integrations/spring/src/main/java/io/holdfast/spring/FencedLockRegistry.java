@@ -59,7 +59,7 @@ public abstract class FencedLockRegistry implements AutoCloseable {
      * Creates a registry for the version of Spring Integration that the application has.
      *
      * @param client the caller closes it, after this registry
-     * @param ttl how long a lock stays locked after its process has died, 100 ms to 24 h
+     * @param ttl how long a lock stays locked after its process has died, 100 ms to 400 days
      * @param terms until when to renew locks. With {@link RenewalTerms#interruptingHolder}, a thread that loses its
      *     lock is interrupted
      * @param value is published with each lock, as by the leader of an election: up to 4,096 bytes; empty for none
@@ -114,7 +114,7 @@ public abstract class FencedLockRegistry implements AutoCloseable {
      * lease.
      *
      * @param lockKey the name of the lock, which the current thread must hold
-     * @param customTtl 100 ms to 24 h
+     * @param customTtl 100 ms to 400 days
      * @throws IllegalMonitorStateException if the current thread does not hold the lock
      * @throws IllegalStateException if the lock was lost or is being revoked
      * @throws HoldfastException if no leader answers in time

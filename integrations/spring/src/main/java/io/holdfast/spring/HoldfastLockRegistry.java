@@ -27,7 +27,7 @@ public final class HoldfastLockRegistry extends FencedLockRegistry
      * Creates a registry with other settings.
      *
      * @param client the caller closes it, after this registry
-     * @param ttl how long a lock stays locked after its process has died, 100 ms to 24 h
+     * @param ttl how long a lock stays locked after its process has died, 100 ms to 400 days
      * @param terms until when to renew locks. With {@link RenewalTerms#interruptingHolder}, a thread that loses its
      *     lock is interrupted
      */

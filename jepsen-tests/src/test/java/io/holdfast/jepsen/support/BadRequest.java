@@ -41,7 +41,7 @@ import java.util.function.UnaryOperator;
 public record BadRequest(String label, ErrorReason reason, String field, Consumer<WireConnection> call) {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final int HUGE = 5 * 1024 * 1024;
-    private static final long DAY_AND_AN_HOUR_MS = Duration.ofHours(25).toMillis();
+    private static final long TOO_LONG_TTL_MS = Duration.ofDays(401).toMillis();
 
     /** {@return one of each kind} */
     public static List<BadRequest> all() {
@@ -82,7 +82,7 @@ public record BadRequest(String label, ErrorReason reason, String field, Consume
     }
 
     private static void times(List<BadRequest> all) {
-        for (long ttl : new long[] {0, -1, 99, DAY_AND_AN_HOUR_MS, Long.MAX_VALUE, Long.MIN_VALUE}) {
+        for (long ttl : new long[] {0, -1, 99, TOO_LONG_TTL_MS, Long.MAX_VALUE, Long.MIN_VALUE}) {
             all.add(acquire("TTL of " + ttl + " ms", "ttl", r -> r.setTtlMs(ttl)));
         }
         all.add(acquire("wait of -2 ms", "wait", r -> r.setWaitMs(-2)));
@@ -142,7 +142,7 @@ public record BadRequest(String label, ErrorReason reason, String field, Consume
                         .renew(RenewRequest.newBuilder()
                                 .setName("n")
                                 .setOwnerId("o")
-                                .setTtlMs(DAY_AND_AN_HOUR_MS)
+                                .setTtlMs(TOO_LONG_TTL_MS)
                                 .build())));
         all.add(of(
                 "giving up without a tag",

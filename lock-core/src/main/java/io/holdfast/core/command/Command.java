@@ -24,6 +24,9 @@ public sealed interface Command {
      * {@link Outcome.FeatureLevelTooLow}}
      */
     default int featureLevel() {
+        if (wantedTtlNanos() > Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS) {
+            return FeatureLevel.CLOSED_GATES;
+        }
         return switch (this) {
             case Acquire it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLOSED_GATES;
             case AcquireAll it when ClientOrigin.isIn(it.label) -> FeatureLevel.CLOSED_GATES;
@@ -51,6 +54,17 @@ public sealed interface Command {
             case FromPrincipal it -> FeatureLevel.CLOSED_GATES;
             case OnKeyspace it when it.request.isPresent() -> FeatureLevel.KEYSPACE_REQUEST_IDS;
             case OnKeyspace it -> FeatureLevel.KEYSPACES; // its keyspace can need more: KeyspaceType.featureLevel
+        };
+    }
+
+    private long wantedTtlNanos() {
+        return switch (this) {
+            case Acquire it when it.owner instanceof LeaseOwner.OneShot -> it.ttlNanos;
+            case AcquireAll it when it.owner instanceof LeaseOwner.OneShot -> it.ttlNanos;
+            case HandOff it when it.to instanceof LeaseOwner.OneShot -> it.ttlNanos;
+            case OpenSession it -> it.ttlNanos;
+            case RenewHold it -> it.ttlNanos;
+            default -> 0;
         };
     }
 
@@ -107,7 +121,7 @@ public sealed interface Command {
      *
      * @param session the session id
      * @param issuedAtNanos as in {@link RequestIdentity.Identified#issuedAtNanos()}
-     * @param ttlNanos the TTL of its lease, 100 ms to 24 h, in ns
+     * @param ttlNanos the TTL of its lease, 100 ms to 400 days, in ns
      * @param label a description for people, such as host and process; may be empty
      * @param metadata further information from the client, 0 to 1,024 bytes of UTF-8
      * @param namespace the namespace in whose {@linkplain Limit#SESSIONS_PER_NAMESPACE limit} the session counts; may
@@ -162,7 +176,7 @@ public sealed interface Command {
      * @param owner the owner that sends the command
      * @param name the name of the lock
      * @param request the identity that all retries share
-     * @param ttlNanos the TTL of a one-shot lease, 100 ms to 24 h, in ns; ignored for a session, which has its own
+     * @param ttlNanos the TTL of a one-shot lease, 100 ms to 400 days, in ns; ignored for a session, which has its own
      *     lease
      * @param waitNanos the maximum time in the queue, in ns of lease time from the first time that this request is
      *     applied. 0 does not wait, {@link Bounds#WAIT_FOREVER} has no limit
@@ -204,8 +218,8 @@ public sealed interface Command {
      * @param owner the owner that sends the command
      * @param locks the locks, 2 to {@link Bounds#MAX_SET}, each once; sorted by name
      * @param request the identity that all retries share
-     * @param ttlNanos the TTL of the one-shot lease for all these holds, 100 ms to 24 h, in ns; ignored for a session,
-     *     which has its own lease
+     * @param ttlNanos the TTL of the one-shot lease for all these holds, 100 ms to 400 days, in ns; ignored for a
+     *     session, which has its own lease
      * @param waitNanos as in {@link Acquire}
      * @param label a description of the owner for people; may be empty
      * @param allowDeadlock as in {@link Acquire}
@@ -366,8 +380,8 @@ public sealed interface Command {
      * @param request the identity that all retries share
      * @param token if present, the hold must have this token
      * @param to the new holder: an existing session, or a one-shot owner
-     * @param ttlNanos the TTL of a one-shot owner that is not waiting for the lock, 100 ms to 24 h, in ns; ignored for
-     *     a session
+     * @param ttlNanos the TTL of a one-shot owner that is not waiting for the lock, 100 ms to 400 days, in ns; ignored
+     *     for a session
      * @param label a description of the new holder for people; may be empty; ignored for a session
      */
     record HandOff(
@@ -419,7 +433,7 @@ public sealed interface Command {
      * @param owner the holder
      * @param name the lock
      * @param token if present, the hold must have this token
-     * @param ttlNanos a new TTL, 100 ms to 24 h, in ns; 0 keeps the current one
+     * @param ttlNanos a new TTL, 100 ms to 400 days, in ns; 0 keeps the current one
      */
     record RenewHold(LeaseOwner.OneShot owner, LockName name, Optional<FencingToken> token, long ttlNanos)
             implements Command {

@@ -47,7 +47,7 @@ public sealed interface Image {
      * @param session the session id
      * @param sequence the order of creation among leases and waiters, ≥ 1
      * @param deadlineNanos the deadline of its lease, in ns of lease time, ≥ 0
-     * @param ttlNanos the TTL of the lease, 100 ms to 24 h, in ns
+     * @param ttlNanos the TTL of the lease, 100 ms to 400 days, in ns
      * @param label a description of the owner for people; may be empty
      * @param seenUpTo the client has received the answers to all requests up to this number, ≥ 0
      * @param answers the answers that the client has not confirmed, sorted by number, all above {@code seenUpTo}

@@ -31,7 +31,7 @@ public sealed interface OwnerImage {
      * @param owner the owner
      * @param sequence the order of creation of the lease among leases and waiters, ≥ 1
      * @param deadlineNanos the deadline of the lease, in ns of lease time, ≥ 0
-     * @param ttlNanos the TTL of the lease, 100 ms to 24 h, in ns
+     * @param ttlNanos the TTL of the lease, 100 ms to 400 days, in ns
      * @param label who that is, for people; may be empty
      * @param principal the principal for whose limits its locks count; may be empty
      */

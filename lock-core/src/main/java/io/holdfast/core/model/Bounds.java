@@ -19,8 +19,11 @@ public final class Bounds {
     /** Minimum TTL: 100 ms, in ns. */
     public static final long MIN_TTL_NANOS = 100_000_000L;
 
-    /** Maximum TTL: 24 h, in ns. */
-    public static final long MAX_TTL_NANOS = 24L * 3_600 * 1_000_000_000L;
+    /** Maximum TTL: 400 days, in ns. */
+    public static final long MAX_TTL_NANOS = 400L * 24 * 3_600 * 1_000_000_000L;
+
+    /** Maximum TTL below {@link FeatureLevel#CLOSED_GATES}: 24 h, in ns. */
+    public static final long MAX_TTL_BELOW_LEVEL_9_NANOS = 24L * 3_600 * 1_000_000_000L;
 
     /** Maximum length of the value of a hold, in bytes of UTF-8. */
     public static final int MAX_VALUE_BYTES = 4_096;
@@ -120,11 +123,11 @@ public final class Bounds {
      * Checks a TTL.
      *
      * @param millis the TTL in the request, in ms
-     * @return the violation; empty for 100 ms to 24 h
+     * @return the violation; empty for 100 ms to 400 days
      */
     public static Optional<Violation> ttlMillis(long millis) {
         boolean fits = millis >= MIN_TTL_NANOS / 1_000_000 && millis <= MAX_TTL_NANOS / 1_000_000;
-        return fits ? Optional.empty() : Optional.of(new Violation("ttl", millis + " ms", "100 ms to 24 h"));
+        return fits ? Optional.empty() : Optional.of(new Violation("ttl", millis + " ms", "100 ms to 400 days"));
     }
 
     /**

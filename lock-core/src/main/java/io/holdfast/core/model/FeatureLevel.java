@@ -50,7 +50,8 @@ public final class FeatureLevel {
     /**
      * From this feature level on, the stored state decides which etcd keys and ZooKeeper nodes are locks, a request is
      * refused if no gate can make its client wait, and the value of a leader is visible to all protocols. Data and
-     * principals can use only a part of the store. Leases have a {@link ClientOrigin}.
+     * principals can use only a part of the store. Leases have a {@link ClientOrigin} and can last longer than a day,
+     * and access tokens can expire.
      */
     public static final int CLOSED_GATES = 9;
 

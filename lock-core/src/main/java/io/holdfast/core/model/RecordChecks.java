@@ -12,7 +12,7 @@ public final class RecordChecks {
 
     public static void ttl(long nanos) {
         if (nanos < Bounds.MIN_TTL_NANOS || nanos > Bounds.MAX_TTL_NANOS) {
-            throw new IllegalArgumentException("TTL is " + nanos + " ns; it must be 100 ms to 24 h");
+            throw new IllegalArgumentException("TTL is " + nanos + " ns; it must be 100 ms to 400 days");
         }
     }
 

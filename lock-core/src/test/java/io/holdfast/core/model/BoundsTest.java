@@ -51,8 +51,8 @@ class BoundsTest {
         assertThat(Bounds.label("l".repeat(257))).isPresent();
         assertThat(Bounds.ttlMillis(100)).isEmpty();
         assertThat(Bounds.ttlMillis(99)).isPresent();
-        assertThat(Bounds.ttlMillis(86_400_000)).isEmpty();
-        assertThat(Bounds.ttlMillis(86_400_001)).isPresent();
+        assertThat(Bounds.ttlMillis(34_560_000_000L)).isEmpty();
+        assertThat(Bounds.ttlMillis(34_560_000_001L)).isPresent();
         assertThat(Bounds.ttlMillis(Long.MIN_VALUE)).isPresent();
         assertThat(Bounds.ttlMillis(Long.MAX_VALUE)).isPresent();
         assertThat(Bounds.token(1)).isEmpty();
@@ -70,11 +70,11 @@ class BoundsTest {
         assertThat(Bounds.label("\uD83D\uDD12".repeat(65))).isPresent();
         assertThat(Bounds.token(Long.MAX_VALUE)).isEmpty();
         assertThat(Bounds.token(Long.MIN_VALUE)).isPresent();
-        for (long millis : new long[] {0, -1, 25 * 3_600_000L, 86_400_000_000_000L}) {
+        for (long millis : new long[] {0, -1, 401 * 24 * 3_600_000L, 86_400_000_000_000L}) {
             assertThat(Bounds.ttlMillis(millis))
                     .get()
                     .extracting(Bounds.Violation::message)
-                    .isEqualTo("ttl is " + millis + " ms; it must be 100 ms to 24 h");
+                    .isEqualTo("ttl is " + millis + " ms; it must be 100 ms to 400 days");
         }
         assertThat(Bounds.token(-7))
                 .get()

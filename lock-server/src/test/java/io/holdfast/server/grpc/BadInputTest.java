@@ -104,9 +104,9 @@ class BadInputTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {0, -1, 99, 86_400_001, 90_000_000, Long.MAX_VALUE, Long.MIN_VALUE})
+    @ValueSource(longs = {0, -1, 99, 34_560_000_001L, Long.MAX_VALUE, Long.MIN_VALUE})
     void a_ttl_is_100_ms_to_24_h(long millis) {
-        String message = "ttl_ms is " + millis + " ms; it must be 100 ms to 24 h";
+        String message = "ttl_ms is " + millis + " ms; it must be 100 ms to 400 days";
         assertRefused(it -> it.setTtlMs(millis), "ttl_ms", message);
         assertRefused(
                 () -> door.sessions()

@@ -112,7 +112,7 @@ class BadTermsTest {
     void the_other_fields_of_a_set_are_checked_as_for_one_lock() {
         assertSetRefused(AcquireAllRequest.Builder::clearOwner, "owner", "owner is missing");
         assertSetRefused(AcquireAllRequest.Builder::clearTag, "tag", "tag is missing");
-        assertSetRefused(it -> it.setTtlMs(99), "ttl_ms", "it must be 100 ms to 24 h");
+        assertSetRefused(it -> it.setTtlMs(99), "ttl_ms", "it must be 100 ms to 400 days");
         assertSetRefused(it -> it.setWaitMs(-2), "wait_ms", "it must be 0 (do not wait)");
         assertSetRefused(it -> it.setOwnerLabel("x".repeat(257)), "owner_label", "(257 bytes)");
         assertSetRefused(it -> it.setBlockMs(-1), "block_ms", "it must be 0 to");
@@ -188,7 +188,7 @@ class BadTermsTest {
     void a_hand_off_needs_a_valid_owner() {
         assertHandOffRefused(HandOffRequest.Builder::clearTo, "to", "to is missing; it must be an id or a session_id");
         assertHandOffRefused(it -> it.setTo(Requests.owner("")), "to.id", "to.id is empty");
-        assertHandOffRefused(it -> it.setTtlMs(99), "ttl_ms", "it must be 100 ms to 24 h");
+        assertHandOffRefused(it -> it.setTtlMs(99), "ttl_ms", "it must be 100 ms to 400 days");
         assertHandOffRefused(it -> it.setTo(Requests.session(Requests.id())), "ttl_ms", "it must be 0 with a session");
         assertHandOffRefused(it -> it.setToLabel("x".repeat(257)), "to_label", "(257 bytes)");
         assertHandOffRefused(HandOffRequest.Builder::clearOwner, "owner", "owner is missing");

@@ -109,8 +109,8 @@ class HttpTypingTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "'owner': 'x', 'ttl': '5ms' | ttl | ttl is 5 ms; it must be 100 ms to 24 h",
-                "'owner': 'x', 'ttlMs': 0 | ttlMs | ttlMs is 0 ms; it must be 100 ms to 24 h",
+                "'owner': 'x', 'ttl': '5ms' | ttl | ttl is 5 ms; it must be 100 ms to 400 days",
+                "'owner': 'x', 'ttlMs': 0 | ttlMs | ttlMs is 0 ms; it must be 100 ms to 400 days",
                 "'owner': 'x', 'ttl_ms': 5 | ttl_ms | ttl_ms is 5 ms",
                 "'owner': 'x', 'ttl': 30 | ttl | ttl is 30; it must be a duration with a unit",
                 "'owner': 'x', 'ttlMs': '30s' | ttlMs | ttl takes a duration",

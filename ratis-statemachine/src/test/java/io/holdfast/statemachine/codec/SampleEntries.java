@@ -228,7 +228,7 @@ final class SampleEntries {
                         new LeaseOwner.OneShot("Müller 工"),
                         new LockName("注文/42 🔒"),
                         IDENTIFIED,
-                        Bounds.MAX_TTL_NANOS,
+                        Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS,
                         Bounds.WAIT_FOREVER,
                         ""));
         commands.put(

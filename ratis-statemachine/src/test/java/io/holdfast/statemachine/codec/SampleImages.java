@@ -100,7 +100,7 @@ final class SampleImages {
                 new Image.OfSession(SESSION, 7, 30 * SECOND, 10 * SECOND, "host-3", 0, List.of(), "", "", ""));
         images.put(
                 "session-answers",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(), "", "", ""));
+                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, "", 5, answers(), "", "", ""));
         images.put(
                 "lock-by-one-shot",
                 new Image.OfLock(
@@ -318,25 +318,40 @@ final class SampleImages {
         images.put(
                 "session-answers-of-level-2",
                 new Image.OfSession(
-                        SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(ANSWERS_OF_LEVEL_1, 11), "", "", ""));
+                        SESSION,
+                        7,
+                        0,
+                        Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS,
+                        "",
+                        5,
+                        answers(ANSWERS_OF_LEVEL_1, 11),
+                        "",
+                        "",
+                        ""));
         images.put(
                 "session-answers-of-semaphores",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(11, 14), "", "", ""));
+                new Image.OfSession(
+                        SESSION, 7, 0, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, "", 5, answers(11, 14), "", "", ""));
         images.put(
                 "session-answers-of-elections",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(15, 16), "", "", ""));
+                new Image.OfSession(
+                        SESSION, 7, 0, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, "", 5, answers(15, 16), "", "", ""));
         images.put(
                 "session-answers-of-transfers",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(16, 22), "", "", ""));
+                new Image.OfSession(
+                        SESSION, 7, 0, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, "", 5, answers(16, 22), "", "", ""));
         images.put(
                 "session-answers-of-deadlocks",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(22, 23), "", "", ""));
+                new Image.OfSession(
+                        SESSION, 7, 0, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, "", 5, answers(22, 23), "", "", ""));
         images.put(
                 "session-answers-of-limits",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(23, 24), "", "", ""));
+                new Image.OfSession(
+                        SESSION, 7, 0, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, "", 5, answers(23, 24), "", "", ""));
         images.put(
                 "session-answers-of-sets",
-                new Image.OfSession(SESSION, 7, 0, Bounds.MAX_TTL_NANOS, "", 5, answers(14, 15), "", "", ""));
+                new Image.OfSession(
+                        SESSION, 7, 0, Bounds.MAX_TTL_BELOW_LEVEL_9_NANOS, "", 5, answers(14, 15), "", "", ""));
         return images;
     }
 

@@ -21,7 +21,7 @@ public final class RequestValidator {
     /** Longest wait with an end: 365 days, in ms. */
     public static final long MAX_WAIT_MILLIS = 365L * 24 * 3_600 * 1_000;
 
-    private static final long MAX_BLOCK_MILLIS = Bounds.MAX_TTL_NANOS / 1_000_000;
+    private static final long MAX_BLOCK_MILLIS = 24 * 3_600_000;
 
     /** More would not fit into the trailers of a response. */
     private static final int MAX_VIOLATIONS = 8;
