@@ -192,6 +192,10 @@ tls:
   # If it is set, clients and other members must show a certificate that this authority signed.
   # Default: none. Allowed: a PEM file, or none.
   client-ca: none
+  # The ports at which a client without an access token is the principal that the common name (CN) of its certificate
+  # names. all-ports adds those for Redis, etcd and ZooKeeper clients, and needs tls.client-ca.
+  # Default: grpc-and-http. Allowed: grpc-and-http or all-ports.
+  principals: grpc-and-http
   # TLS on the raft port. required: each connection must show the certificate of a member, which tls.ca has signed.
   # insecure: no TLS; only if a firewall or a private network lets nobody but the members reach the port. optional:
   # accepts connections with and without TLS; use it only on a loopback address, or while a running cluster changes to

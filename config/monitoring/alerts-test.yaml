@@ -150,6 +150,17 @@ tests:
       - <<: *firing
         exp_samples:
           - { labels: '{alertname="HoldfastCertificateExpires", cluster="a", severity="warning"}', value: 1 }
+  - name: an access token of a expires soon, none of b
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_access_tokens_expiring{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'holdfast_access_tokens_expiring{job="holdfast", cluster="b", instance="b1"}', values: 0x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastTokenExpires", cluster="a", severity="warning"}', value: 1 }
   - name: a node of a is behind; b has a shorter log
     interval: 1m
     input_series:

@@ -53,6 +53,11 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "The certificate of this node expires within 14 days: renew it" }
+      - alert: HoldfastTokenExpires
+        expr: max by (cluster) (holdfast_access_tokens_expiring{job="holdfast"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "An access token expires soon: see holdfast auth list, and replace it" }
       - alert: HoldfastNodeBehind
         expr: >-
           max by (cluster) (holdfast_applied_index{job="holdfast"})

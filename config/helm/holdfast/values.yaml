@@ -58,6 +58,9 @@ resources:
 # version by about a minute.
 aotCache: true
 
+# The format of the log: text or json.
+logFormat: text
+
 storage:
   size: 4Gi
   # Use local SSDs, because each commit waits for a disk sync. Empty: the default class.

@@ -42,6 +42,9 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
             - { name: HOLDFAST_SERVER_OPTS, value: -Xmx{{ .Values.heap }} }
+            {{- if eq (toString .Values.logFormat) "json" }}
+            - { name: HOLDFAST_LOG_FORMAT, value: json }
+            {{- end }}
             {{- if .Values.aotCache }}
             # The first start of each version creates the AOT cache on the volume, before the node starts.
             - { name: HOLDFAST_WAIT_FOR_ARCHIVES, value: "true" }

@@ -98,6 +98,7 @@ const REMEDIES = {
   PORT_STALLED: 'If it lasts, save a thread dump of the node and restart it.',
   LOCK_CONFLICT: 'Stop one of the two clients of each lock that its log names.',
   CERTIFICATE_EXPIRES: 'Replace the certificate.',
+  TOKEN_EXPIRES: 'Replace the token. The page Principals shows whose it is.',
   CERTIFICATE_INVALID: 'Replace the certificate.',
   RAFT_PORT_OPEN: 'Use TLS between the nodes (tls.raft).',
   WRONG_PEER: 'Correct the address, or stop the node of the other cluster.',

@@ -11,6 +11,11 @@ const rules = permissions => (permissions.length === 0 ? 'no permission' : permi
 
 const tokenId = token => [...atob(token.sha256).slice(0, TOKEN_ID_BYTES)].map(it => it.charCodeAt(0).toString(16).padStart(2, '0')).join('')
 
+function expiry(token) {
+  const end = Number(token.expiresWallTimeMs ?? 0)
+  return end === 0 ? '' : `, ${end > Date.now() ? 'expires' : 'expired'} ${date(end)}`
+}
+
 function forgetToken() {
   setAccessToken('')
   location.reload()
@@ -34,6 +39,6 @@ export function principals(root) {
         h('td', null, it.name),
         h('td', null, rules(it.permissions)),
         h('td', null, it.tokens.length === 0 ? 'none' : it.tokens.map(token => h('div', null,
-          h('span', { class: 'code' }, tokenId(token)), h('small', null, ` added ${date(token.addedWallTimeMs)}`)))))))],
+          h('span', { class: 'code' }, tokenId(token)), h('small', null, ` added ${date(token.addedWallTimeMs)}`, expiry(token))))))))],
   ])
 }

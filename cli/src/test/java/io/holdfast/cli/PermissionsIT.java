@@ -33,6 +33,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -86,6 +87,29 @@ class PermissionsIT {
         CommandLineRun created = run("auth", "token", principal);
         assertThat(created.err()).isEmpty();
         return Files.writeString(folder.resolve(principal + "-token"), created.out());
+    }
+
+    /** The warning comes in the last third of the life of the token, so this test waits for a minute. */
+    @Test
+    @Tag("nightly")
+    @Timeout(180)
+    void doctor_warns_before_a_token_expires_and_the_refusal_names_the_end() throws Exception {
+        CommandLineRun created = run("auth", "create", "shop", "--allow", "read", "--expires", "60s");
+        String file =
+                Files.writeString(folder.resolve("expiring"), created.out()).toString();
+        assertThat(run("doctor").out()).doesNotContain("access token");
+
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(run("doctor").out())
+                        .containsOnlyOnce("an access token expires in 0 days")
+                        .contains("auth list"));
+
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(at(endpoints.get(2), "list", "--access-token-file", file)
+                                .err())
+                        .contains("the access token of the request expired on "));
+        assertThat(run("auth", "list").out()).contains("(expired ");
+        assertThat(run("doctor").out()).doesNotContain("access token");
     }
 
     @Test

@@ -14,11 +14,13 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /** Principals, their permissions and their access tokens. Thread safe; calls block. */
 public final class AccessAdmin {
@@ -73,7 +75,11 @@ public final class AccessAdmin {
                         permissions(it.getPermissionsList()),
                         it.getTokensList().stream()
                                 .map(token -> new PrincipalInfo.Token(
-                                        id(token), Instant.ofEpochMilli(token.getAddedWallTimeMs())))
+                                        id(token),
+                                        Instant.ofEpochMilli(token.getAddedWallTimeMs()),
+                                        Optional.of(token.getExpiresWallTimeMs())
+                                                .filter(millis -> millis != 0)
+                                                .map(Instant::ofEpochMilli)))
                                 .toList()))
                 .toList();
     }
@@ -137,14 +143,41 @@ public final class AccessAdmin {
      * @throws InterruptedException if the thread is interrupted
      */
     public String addToken(String principal) throws InterruptedException {
-        byte[] secret = new byte[TOKEN_BYTES];
-        random.nextBytes(secret);
-        String token = HexFormat.of().formatHex(secret);
+        String token = newToken();
         change(ChangeAccessRequest.newBuilder()
                 .setAddToken(ChangeAccessRequest.TokenChange.newBuilder()
                         .setName(principal)
                         .setSha256(ByteString.copyFrom(sha256(token)))));
         return token;
+    }
+
+    /**
+     * Creates an access token with an end date. Each node refuses it from then on, by its own clock.
+     *
+     * @param principal the name of its principal, which can have several
+     * @param expires a time in the future, before the year 10000
+     * @return the token
+     * @throws HoldfastException if no leader answers in time, there is no such principal, the time is not allowed, or
+     *     the cluster is below feature level 9
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public String addToken(String principal, Instant expires) throws InterruptedException {
+        String token = newToken();
+        long millis = TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, expires)); // does not overflow
+        changeOfLevel9(
+                "access tokens can expire",
+                ChangeAccessRequest.newBuilder()
+                        .setAddExpiringToken(ChangeAccessRequest.ExpiringToken.newBuilder()
+                                .setName(principal)
+                                .setSha256(ByteString.copyFrom(sha256(token)))
+                                .setExpiresWallTimeMs(millis)));
+        return token;
+    }
+
+    private String newToken() {
+        byte[] secret = new byte[TOKEN_BYTES];
+        random.nextBytes(secret);
+        return HexFormat.of().formatHex(secret);
     }
 
     private static byte[] sha256(String token) {
@@ -182,8 +215,8 @@ public final class AccessAdmin {
     /**
      * Determines whether the cluster refuses requests without credentials.
      *
-     * @param isRequired true to refuse them. There must be a principal with an access token and the permission admin
-     *     for all locks
+     * @param isRequired true to refuse them. There must be a principal with the permission admin for all locks and an
+     *     access token that does not expire
      * @throws HoldfastException if no leader answers in time, or there is no such principal
      * @throws InterruptedException if the thread is interrupted; the change may be made nevertheless
      */
@@ -200,13 +233,17 @@ public final class AccessAdmin {
      * @throws InterruptedException if the thread is interrupted; the change may be made nevertheless
      */
     public void bindIds(boolean areBound) throws InterruptedException {
+        changeOfLevel9("ids can be bound", ChangeAccessRequest.newBuilder().setAreIdsBound(areBound));
+    }
+
+    private void changeOfLevel9(String function, ChangeAccessRequest.Builder change) throws InterruptedException {
         try {
-            change(ChangeAccessRequest.newBuilder().setAreIdsBound(areBound));
+            change(change);
         } catch (HoldfastException.InvalidArgument e) {
             // An older node ignores the field, and refuses the request as empty.
             throw e.field().equals("change")
-                    ? new HoldfastException.FeatureLevelTooLow("ids can be bound only from feature level 9 on, but a"
-                            + " node runs an older version; upgrade all nodes, then repeat this")
+                    ? new HoldfastException.FeatureLevelTooLow(function + " only from feature level 9 on, but a node"
+                            + " runs an older version; upgrade all nodes, then repeat this")
                     : e;
         }
     }

@@ -2,6 +2,7 @@ package io.holdfast.client;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A program or a person with permissions.
@@ -22,6 +23,17 @@ public record PrincipalInfo(String name, List<PermissionInfo> permissions, List<
      *
      * @param id a part of its hash, by which it can be removed
      * @param added when it was added
+     * @param expires from when on it is refused; empty if it does not expire
      */
-    public record Token(String id, Instant added) {}
+    public record Token(String id, Instant added, Optional<Instant> expires) {
+        /**
+         * Describes a token that does not expire.
+         *
+         * @param id a part of its hash
+         * @param added when it was added
+         */
+        public Token(String id, Instant added) {
+            this(id, added, Optional.empty());
+        }
+    }
 }

@@ -4,17 +4,21 @@ import io.holdfast.cli.options.ClientCommand;
 import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
+import io.holdfast.cli.output.LocalTimes;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.TextTable;
 import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.PermissionInfo;
 import io.holdfast.client.PrincipalInfo;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -79,6 +83,18 @@ public final class AuthCommand {
         String name = "";
     }
 
+    /** A command that prints a new access token. */
+    private abstract static class WithNewToken extends OfPrincipal {
+        @Mixin
+        ExpiryOption expiry = new ExpiryOption();
+
+        ExitCode printToken(String token) {
+            expiry.end().ifPresent(end -> explain("the token expires on " + LocalTimes.text(end)));
+            print(ExpiryOption.put(new JsonObject().put("name", name).put("token", token), expiry.end()), token);
+            return ExitCode.YES;
+        }
+    }
+
     /** {@code holdfast auth create}. */
     @Command(
             name = "create",
@@ -87,13 +103,13 @@ public final class AuthCommand {
                 "",
                 "The token is not stored anywhere: keep it in a file that only its program can read, and name the file"
                         + " with --access-token-file. A client certificate whose common name is NAME works too.",
-                "With -o json: name, token.",
+                "With -o json: name, token, expires.",
                 "",
                 "Examples:",
                 "  holdfast auth create shop --allow acquire=orders/ > shop-token",
                 "  holdfast auth create cron --allow acquire=jobs/ --allow watch=jobs/"
             })
-    static final class Create extends OfPrincipal {
+    static final class Create extends WithNewToken {
         @Option(names = "--allow", paramLabel = "PERMISSION=PREFIX", required = true, description = PERMISSIONS)
         private List<String> permissions = List.of();
 
@@ -107,10 +123,15 @@ public final class AuthCommand {
                         "principal '" + name + "' already exists; 'holdfast auth allow' changes its permissions");
             }
             access.setPermissions(name, parsed);
-            String token = access.addToken(name);
+            String token;
+            try {
+                token = expiry.addToken(access, name);
+            } catch (HoldfastException.FeatureLevelTooLow | HoldfastException.InvalidArgument e) {
+                access.delete(name); // so that the command can be repeated
+                throw e;
+            }
             explain(describe(name, parsed));
-            print(new JsonObject().put("name", name).put("token", token), token);
-            return ExitCode.YES;
+            return printToken(token);
         }
     }
 
@@ -156,17 +177,15 @@ public final class AuthCommand {
             footer = {
                 "",
                 "To replace a token, give the new one to all clients, and then remove the old one with 'auth revoke'.",
-                "With -o json: name, token.",
+                "With -o json: name, token, expires.",
                 "",
                 "Examples:",
-                "  holdfast auth token shop > shop-token"
+                "  holdfast auth token shop --expires 90d > shop-token"
             })
-    static final class AddToken extends OfPrincipal {
+    static final class AddToken extends WithNewToken {
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
-            String token = client.admin().access().addToken(name);
-            print(new JsonObject().put("name", name).put("token", token), token);
-            return ExitCode.YES;
+            return printToken(expiry.addToken(client.admin().access(), name));
         }
     }
 
@@ -216,7 +235,7 @@ public final class AuthCommand {
             description = "Lists the principals, their permissions and the ids of their tokens.",
             footer = {
                 "",
-                "With -o json, a line for each: name, permissions[], tokens[] (id, added).",
+                "With -o json, a line for each: name, permissions[], tokens[] (id, added, expires).",
                 "",
                 "Examples:",
                 "  holdfast auth list"
@@ -238,7 +257,15 @@ public final class AuthCommand {
             return List.of(
                     principal.name(),
                     text(principal.permissions()),
-                    principal.tokens().stream().map(PrincipalInfo.Token::id).collect(Collectors.joining(" ")));
+                    principal.tokens().stream().map(ListPrincipals::describe).collect(Collectors.joining(" ")));
+        }
+
+        private static String describe(PrincipalInfo.Token token) {
+            return token.id()
+                    + token.expires()
+                            .map(end -> (end.isAfter(Instant.now()) ? " (expires " : " (expired ")
+                                    + LocalTimes.text(end) + ")")
+                            .orElse("");
         }
 
         private static JsonObject json(PrincipalInfo principal) {
@@ -252,9 +279,11 @@ public final class AuthCommand {
                     .put(
                             "tokens",
                             principal.tokens().stream()
-                                    .map(it -> new JsonObject()
-                                            .put("id", it.id())
-                                            .put("added", it.added().toString()))
+                                    .map(it -> ExpiryOption.put(
+                                            new JsonObject()
+                                                    .put("id", it.id())
+                                                    .put("added", it.added().toString()),
+                                            it.expires()))
                                     .toList());
         }
     }

@@ -71,6 +71,9 @@ final class CertificateFiles {
                             hosts.getOrDefault(name, List.of()),
                             folder.resolve(name + ".pem"),
                             folder.resolve(name + ".key"));
+                    if (!hosts.containsKey(name)) {
+                        BrowserCertificate.make(folder, name);
+                    }
                 }
             }
         } catch (IOException e) {
@@ -124,6 +127,11 @@ final class CertificateFiles {
             for (Map.Entry<Path, CertificateRenewal.Renewed> entry : renewed.entrySet()) {
                 replace(entry.getKey().toRealPath(), entry.getValue().text());
                 expiries.put(entry.getKey(), entry.getValue().expires());
+                String name = entry.getKey().getFileName().toString().replaceFirst("\\.pem$", "");
+                Path forBrowsers = folder.resolve(name + BrowserCertificate.ENDING);
+                if (Files.exists(forBrowsers) && !BrowserCertificate.renew(folder, name)) {
+                    Printer.note("not renewed: " + forBrowsers + " was made by another program; make it again");
+                }
             }
             if (expiries.containsValue(renewal.authorityExpires())) {
                 Printer.note(

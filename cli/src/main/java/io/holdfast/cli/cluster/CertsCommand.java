@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Makes an authority (ca.pem, ca.key), a certificate for each node, and one for clients, and prints how to"
                     + " use them. Overwrites no file, except with --renew. If the folder contains an authority, it signs the new"
-                    + " certificates, which are valid for a year.",
+                    + " certificates, which are valid for a year. A client also gets NAME.p12 for browsers.",
             "",
             "Examples:",
             "  holdfast certs lock-1 lock-2 lock-3,10.0.0.3",
@@ -132,7 +132,7 @@ public final class CertsCommand implements Callable<ExitCode> {
                                 + "' cannot be the name of a certificate: use letters, digits, dots and hyphens, each"
                                 + " name once, and not 'ca'");
             }
-            for (Path file : List.of(file(name, ".pem"), file(name, ".key"))) {
+            for (Path file : List.of(file(name, ".pem"), file(name, ".key"), file(name, BrowserCertificate.ENDING))) {
                 if (Files.exists(file)) {
                     throw CommandFailure.usage(
                             "dir",
@@ -166,6 +166,10 @@ public final class CertsCommand implements Callable<ExitCode> {
                 .append(String.join(", ", names))
                 .append(" in ")
                 .append(folder);
+        if (!nodes.keySet().containsAll(names)) {
+            text.append(
+                    "\nA browser can import the .p12 file of a client; its password is " + BrowserCertificate.PASSWORD);
+        }
         if (!nodes.isEmpty()) {
             String node = nodes.keySet().iterator().next();
             text.append(String.format(Locale.ROOT, """

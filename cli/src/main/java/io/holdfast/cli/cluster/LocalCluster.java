@@ -6,6 +6,7 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.server.config.Doors;
 import io.holdfast.server.node.PortChecks;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,9 +48,15 @@ public final class LocalCluster {
      * @param status the cluster
      * @param console the address of the console; empty if an earlier version made the cluster
      * @param isSecure whether clients need credentials
+     * @param ports the addresses of the other ports of all nodes, by their name under {@code bind}
      */
     public record Up(
-            String endpoints, List<String> started, ClusterStatus status, Optional<String> console, boolean isSecure) {}
+            String endpoints,
+            List<String> started,
+            ClusterStatus status,
+            Optional<String> console,
+            boolean isSecure,
+            Map<String, List<String>> ports) {}
 
     /**
      * What {@link #down} did.
@@ -121,9 +128,23 @@ public final class LocalCluster {
                         started.keySet().stream().map(LocalNode::id).toList(),
                         status,
                         all.getFirst().console(),
-                        shape.isSecure());
+                        shape.isSecure(),
+                        ports(all));
             }
         });
+    }
+
+    private static Map<String, List<String>> ports(List<LocalNode> nodes) {
+        List<String> names = new ArrayList<>(List.of("http"));
+        Doors.ALL.forEach(door -> names.add(door.name()));
+        names.add("metrics");
+        Map<String, List<String>> ports = new LinkedHashMap<>();
+        for (String name : names) {
+            nodes.forEach(node -> node.address(name)
+                    .ifPresent(address ->
+                            ports.computeIfAbsent(name, it -> new ArrayList<>()).add(address)));
+        }
+        return ports;
     }
 
     private HoldfastClient client(Shape shape, List<LocalNode> all, Duration timeout) {

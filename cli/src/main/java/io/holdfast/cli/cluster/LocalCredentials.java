@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -50,7 +51,7 @@ record LocalCredentials(Path root) {
     /** {@return the lines for the configuration of a node, whose folder is in the folder of the cluster} */
     static String configuration(String node) {
         return "tls:\n  certificate: ../tls/" + node + ".pem\n  key: ../tls/" + node + ".key\n"
-                + "  ca: ../tls/ca.pem\n  client-ca: ../tls/ca.pem\n  raft: required\n";
+                + "  ca: ../tls/ca.pem\n  client-ca: ../tls/ca.pem\n  principals: all-ports\n  raft: required\n";
     }
 
     boolean hasCertificates() {
@@ -130,7 +131,16 @@ record LocalCredentials(Path root) {
         return "Variables for the principal app, which can use the locks that begin with app/:\n"
                 + exports(APP, endpoints)
                 + "\n\nas app     . " + ShellWords.quoted(envFile(APP).toString())
-                + "\nas admin   . " + ShellWords.quoted(envFile(ADMIN).toString());
+                + "\nas admin   . " + ShellWords.quoted(envFile(ADMIN).toString())
+                + browserFile(ADMIN)
+                        .map(it -> "\nbrowser    import " + it + " (password " + BrowserCertificate.PASSWORD
+                                + "), and trust " + folder().resolve("ca.pem"))
+                        .orElse("");
+    }
+
+    /** {@return the file for browsers; empty if an earlier version made the cluster} */
+    private Optional<Path> browserFile(Account account) {
+        return Optional.of(file(account, BrowserCertificate.ENDING)).filter(Files::exists);
     }
 
     /** {@return each principal with its variables} */

@@ -25,6 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -58,10 +60,15 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
 
     /** {@return the address of the console; empty if an earlier version made this node, which then has none} */
     Optional<String> console() {
+        return address("http").map(it -> (isSecure ? "https://" : "http://") + it + "/");
+    }
+
+    /** {@return the address of a port, by its name under {@code bind}; empty if the node does not open it} */
+    Optional<String> address(String name) {
         try {
-            return Files.readString(config()).contains("http: '" + HOST + ":" + httpPort + "'")
-                    ? Optional.of((isSecure ? "https://" : "http://") + HOST + ":" + httpPort + "/")
-                    : Optional.empty();
+            Matcher line = Pattern.compile("\n  " + name + ": '(" + Pattern.quote(HOST) + ":\\d+)'")
+                    .matcher(Files.readString(config()));
+            return line.find() ? Optional.of(line.group(1)) : Optional.empty();
         } catch (IOException e) {
             return Optional.empty();
         }

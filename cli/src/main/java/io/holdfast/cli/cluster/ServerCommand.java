@@ -6,6 +6,7 @@ import io.holdfast.cli.process.Signals;
 import io.holdfast.server.node.ForegroundNode;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -43,10 +44,26 @@ public final class ServerCommand implements Callable<Integer> {
     @Option(names = "--check", description = "Only check the configuration.")
     private boolean isChecking;
 
+    @Option(
+            names = "--log-format",
+            paramLabel = "text|json",
+            defaultValue = "${env:HOLDFAST_LOG_FORMAT}",
+            description = "The format of the log on stdout (default: $HOLDFAST_LOG_FORMAT, or text).")
+    private @Nullable String logFormat;
+
     @Override
     public Integer call() throws InterruptedException {
         if (config == null) {
             throw CommandFailure.usage("config", "--config FILE is missing");
+        }
+        if (logFormat != null && !logFormat.isBlank()) {
+            String format = logFormat.strip().toLowerCase(Locale.ROOT);
+            if (!List.of("text", "json").contains(format)) {
+                throw CommandFailure.usage(
+                        "log-format",
+                        "--log-format or $HOLDFAST_LOG_FORMAT is '" + logFormat + "'; it must be text or json");
+            }
+            System.setProperty("holdfast.log.format", format); // for logback.xml, which the first logger reads
         }
         if (isChecking) {
             return ForegroundNode.check(config, Printer.out(), Printer.err());

@@ -7,6 +7,7 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.ShellWords;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Option;
         description = "Starts a cluster on this machine, for trials and tests.",
         footer = {
             "",
-            "The nodes are real processes on 127.0.0.1 and run until 'holdfast down'. Node i has port + i for clients, port + 10 + i for replication, port + 20 + i for Redis clients, port + 30 + i for browsers and HTTP clients, port + 50 + i for etcd clients, and port + 60 + i for ZooKeeper clients. If a port from port + 50 on is in use, the node starts without it. Each node has a folder in DIR with config.yaml, node.log and its data.",
+            "The nodes are real processes on 127.0.0.1 and run until 'holdfast down'. Node i has port + i for clients, port + 10 + i for replication, port + 20 + i for Redis clients, port + 30 + i for browsers and HTTP clients, port + 50 + i for etcd clients, and port + 60 + i for ZooKeeper clients. If a port from port + 50 on is in use, the node starts without it. Each node has a folder in DIR with config.yaml, node.log and its data. With -o json, ports has their addresses.",
             "With --secure, DIR/app.env and DIR/admin.env contain the variables for clients, and metrics are on port + 40 + i. With -o json also: principals[] (name, permissions[], envFile, env).",
             "Exit code: 0 running, 2 bad input or a port in use, 3 no leader within --timeout, 70 a node failed.",
             "",
@@ -75,10 +76,18 @@ public final class UpCommand implements Callable<ExitCode> {
         if (size % 2 == 0 && !output.isJson()) {
             Printer.note(size + " nodes survive no more failures than " + (size - 1) + " nodes");
         }
-        JsonObject json =
-                ClusterCommand.json(up.status()).put("console", up.console().orElse(""));
+        JsonObject ports = new JsonObject();
+        StringBuilder portLines = new StringBuilder();
+        up.ports().forEach((name, addresses) -> {
+            ports.put(name, addresses);
+            portLines.append(String.format(Locale.ROOT, "\n%-10s %s", name, String.join(",", addresses)));
+        });
+        JsonObject json = ClusterCommand.json(up.status())
+                .put("console", up.console().orElse(""))
+                .put("ports", ports);
         String text = ClusterCommand.text(up.status())
                 + "\nendpoints  " + up.endpoints()
+                + portLines
                 + up.console().map(it -> "\nconsole    " + it).orElse("")
                 + "\nfolder     " + cluster.root();
         String trial = "\ntry        " + ShellWords.program() + " acquire ";

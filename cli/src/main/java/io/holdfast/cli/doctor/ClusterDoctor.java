@@ -20,6 +20,7 @@ final class ClusterDoctor {
             Set.of("DISK_FULL", "DISK_NEARLY_FULL", "DISK_STALLED", "DISK_SLOW", "SNAPSHOT_FAILED");
     private static final Set<String> CERTIFICATE =
             Set.of("CERTIFICATE_EXPIRES", "CERTIFICATE_INVALID", "RAFT_PORT_OPEN");
+    private static final String TOKEN = "TOKEN_EXPIRES";
 
     /** The time between two readings of the clocks, which show whether all clocks run at the same rate. */
     private static final Duration BETWEEN_READINGS = Duration.ofSeconds(1);
@@ -63,6 +64,7 @@ final class ClusterDoctor {
                 ClockCheck.check(status, client.admin().nodes()),
                 certificates(status),
                 locks));
+        tokens(status).ifPresent(findings::add);
         AccessCheck.check(client, status, options).ifPresent(findings::add);
         return findings;
     }
@@ -117,6 +119,7 @@ final class ClusterDoctor {
     private static void addTroubles(ClusterStatus status, Node node, List<String> problems) {
         ClusterProblems.troubles(status, node).stream()
                 .filter(trouble -> !DISK.contains(trouble.kind()) && !CERTIFICATE.contains(trouble.kind()))
+                .filter(trouble -> !trouble.kind().equals(TOKEN))
                 .forEach(trouble -> problems.add(node.id() + ": " + trouble.message()));
     }
 
@@ -175,6 +178,19 @@ final class ClusterDoctor {
                         "see docs/tls.md: 'holdfast certs --renew' renews certificates, and nodes use them without a restart"),
                 first.map(expiry -> "the first one expires on " + expiry)
                         .orElse("none in use: connections are not encrypted"));
+    }
+
+    /** All nodes report the same tokens. */
+    private Optional<Finding> tokens(ClusterStatus status) {
+        return status.nodes().stream()
+                .flatMap(node -> node.health().troubles().stream())
+                .filter(trouble -> trouble.kind().equals(TOKEN))
+                .findFirst()
+                .map(trouble -> Finding.of(
+                        "tokens",
+                        List.of(trouble.message()),
+                        List.of(ShellWords.program() + " auth list" + options),
+                        ""));
     }
 
     private static String host(Node node) {

@@ -59,6 +59,13 @@ public final class LocalTimes {
                         : latest);
     }
 
+    /** Like {@link #parse} for a text that begins with a date. A date alone is the start of that day. */
+    public static Optional<Instant> parseWithDate(String text, ZonedDateTime now) {
+        return text.matches("\\d{4}-\\d{2}-\\d{2}")
+                ? Optional.of(LocalDate.parse(text).atStartOfDay(now.getZone()).toInstant())
+                : parse(text, now);
+    }
+
     private static Instant instant(LocalDateTime local, Optional<ZoneOffset> offset, ZoneId zone) {
         if (offset.isPresent()) {
             return local.toInstant(offset.get());

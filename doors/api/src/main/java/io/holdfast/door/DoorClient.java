@@ -33,7 +33,7 @@ public interface DoorClient {
      *
      * @param principal the principal to which the token must belong; empty for any
      * @param token the access token
-     * @return whether it is valid; if not, the earlier credentials stay
+     * @return whether it is valid; if not, an earlier token stays in use, but a client certificate does not
      */
     boolean login(Optional<String> principal, String token);
 

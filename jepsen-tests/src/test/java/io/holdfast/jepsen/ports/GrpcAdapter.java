@@ -155,6 +155,8 @@ final class GrpcAdapter implements PortAdapter {
             public void closeElsewhere(Login tool) throws InterruptedException {
                 try (HoldfastClient other = client(tool)) {
                     other.sessions().close(renewals.id());
+                } catch (HoldfastException.NoSuchSession e) {
+                    // The client has repeated a request whose answer was lost. The scenario checks the end of the hold.
                 }
             }
         }

@@ -43,6 +43,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -165,6 +166,23 @@ class PortContractIT {
                     afterWait.release();
                     assertThat(isCurrent(three, name, afterWait.token())).isFalse();
                 }),
+                eachPort(PortRule.LONG_LEASE, port -> {
+                    String name = freshName();
+                    Holding held = connect(port, login(single, port, Duration.ofDays(35)))
+                            .tryLock(name)
+                            .orElseThrow();
+
+                    assertThat(single.operator()
+                                    .get(name, false)
+                                    .orElseThrow()
+                                    .holders()
+                                    .getFirst()
+                                    .remaining())
+                            .isBetween(Duration.ofDays(34), Duration.ofDays(35));
+                    assertThat(held.isLost()).as("the program has given up").isFalse();
+                    held.release();
+                    assertThat(isCurrent(single, name, held.token())).isFalse();
+                }),
                 eachPair(PortRule.VALUE_PUBLISHED, PortRule.VALUE_SEEN, (from, to) -> {
                     String name = freshName();
                     Holding leader = of(firsts, from).lock(name, "host-a:1");
@@ -198,6 +216,7 @@ class PortContractIT {
                     Login login = login(three, port, SHORT_TTL);
                     reachesTheProgram(three, connect(port, login), (name, held) -> removeToken(login.principal()));
                 }),
+                eachPort(PortRule.EXPIRED_CREDENTIALS, this::endsWithItsToken),
                 eachPort(PortRule.CLOSED_ELSEWHERE, port -> {
                     Login login = login(three, port, SHORT_TTL);
                     reachesTheProgram(three, connect(port, login), (name, held) -> held.closeElsewhere(login));
@@ -208,6 +227,47 @@ class PortContractIT {
                             var unused =
                                     three.operator().holds().revoke(name, held.token(), Duration.ZERO, "stuck", "");
                         })));
+    }
+
+    private void endsWithItsToken(PortAdapter port) throws Exception {
+        record Prepared(PortProgram program, Holding held) {}
+        Login lasting = login(single, port, SHORT_TTL);
+        PortProgram witness = connect(port, lasting);
+        String topic = freshName();
+        witness.subscribe(topic);
+        // A busy machine can need longer for the preparation than the token lasts.
+        for (Duration life = Duration.ofSeconds(6); ; life = life.multipliedBy(3)) {
+            Instant end = Instant.now().plus(life);
+            String name = freshName();
+            Future<Prepared> preparation = inBackground(() -> {
+                String token = single.access().addToken(lasting.principal(), end);
+                PortProgram program =
+                        connect(port, new Login(lasting.address(), false, lasting.principal(), token, SHORT_TTL));
+                program.subscribe(topic);
+                awaitEvent(program, witness, topic);
+                return new Prepared(program, program.tryLock(name).orElseThrow());
+            });
+            Prepared prepared;
+            try {
+                prepared = preparation.get(life.toMillis(), TimeUnit.MILLISECONDS);
+            } catch (TimeoutException | ExecutionException e) {
+                preparation.cancel(true);
+                if (Instant.now().isBefore(end) || life.compareTo(MAX_WAIT.dividedBy(2)) > 0) {
+                    throw e;
+                }
+                continue;
+            }
+
+            await("the end date").until(() -> Instant.now().isAfter(end));
+            await("the end of the hold")
+                    .until(() -> !isCurrent(single, name, prepared.held().token()));
+            await("the program learns of the loss").until(prepared.held()::isLost);
+            int events = prepared.program().events();
+            awaitEvent(witness, witness, topic);
+            awaitEvent(witness, witness, topic);
+            assertThat(prepared.program().events()).as("events").isEqualTo(events);
+            return;
+        }
     }
 
     private static void reachesTheProgram(

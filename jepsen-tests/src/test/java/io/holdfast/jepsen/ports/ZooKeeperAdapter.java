@@ -2,6 +2,7 @@ package io.holdfast.jepsen.ports;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -33,6 +34,11 @@ final class ZooKeeperAdapter implements PortAdapter {
     @Override
     public String title() {
         return "ZooKeeper";
+    }
+
+    @Override
+    public Map<PortRule, String> exceptions() {
+        return Map.of(PortRule.LONG_LEASE, "The timeout of a session is a 32-bit number of milliseconds");
     }
 
     @Override

@@ -20,11 +20,13 @@ import io.holdfast.server.net.ClientLimits;
 import io.holdfast.v1.ErrorReason;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
@@ -60,7 +62,11 @@ public final class AccessControl {
     private final AuditLog audit;
     private final ClientLimits limits;
     private final Set<CheckedCall<?, ?>> streams = ConcurrentHashMap.newKeySet();
+
+    /** As it is stored, with the tokens that have expired. Credentials are checked with {@link #policy()}. */
     private volatile AccessPolicy policy = AccessPolicy.NONE;
+
+    private volatile LongSupplier wallClock = System::currentTimeMillis;
     private volatile BooleanSupplier isKnown = () -> true;
     private volatile Duration maxWait = Duration.ZERO;
 
@@ -127,8 +133,19 @@ public final class AccessControl {
         return maxWait;
     }
 
+    /** {@return the permissions at this moment} */
     AccessPolicy policy() {
-        return policy;
+        return policy.at(wallClock);
+    }
+
+    /** Replaces the clock by which access tokens expire; for tests. */
+    void useClock(LongSupplier millisSince1970) {
+        wallClock = millisSince1970;
+    }
+
+    /** {@return the ends of the access tokens that expire soon, the earliest first} */
+    public List<Instant> nearTokenEnds() {
+        return policy.nearEnds(wallClock.getAsLong());
     }
 
     /** {@return whether {@link #identify} can decide now} */
@@ -179,7 +196,7 @@ public final class AccessControl {
         if (!canIdentify(headers, tls)) {
             throw notKnown();
         }
-        AccessPolicy now = policy;
+        AccessPolicy now = policy();
         String revision = headers.get(REVISION);
         if (revision != null && !revision.equals(Long.toString(now.revision()))) {
             throw ApiException.because(
@@ -200,7 +217,11 @@ public final class AccessControl {
         String authorization = headers.get(AUTHORIZATION);
         if (authorization != null) {
             return byAuthorization(authorization, now)
-                    .orElseThrow(() -> denied("the access token of the request is not valid"));
+                    .orElseThrow(() -> denied(bearer(authorization)
+                            .flatMap(token -> now.expiredOn(hash(token)))
+                            .map(end -> "the access token of the request expired on " + end
+                                    + "; 'holdfast auth token' makes a new one")
+                            .orElse("the access token of the request is not valid")));
         }
         Optional<Caller> certified =
                 tls == null ? Optional.empty() : commonName(tls).flatMap(now::byName);
@@ -233,15 +254,21 @@ public final class AccessControl {
     }
 
     private Optional<Caller> byAuthorization(String header, AccessPolicy now) {
+        return bearer(header).flatMap(token -> byToken(token, now));
+    }
+
+    private static Optional<String> bearer(String header) {
         return header.regionMatches(true, 0, SCHEME, 0, SCHEME.length())
-                ? byToken(header.substring(SCHEME.length()).strip(), now)
+                ? Optional.of(header.substring(SCHEME.length()).strip())
                 : Optional.empty();
     }
 
+    private static ByteString hash(String token) {
+        return ByteString.copyFrom(AccessTokens.digest(token));
+    }
+
     private Optional<Caller> byToken(String token, AccessPolicy now) {
-        return tokens.filter(it -> it.accepts(token))
-                .map(it -> Caller.OPERATOR)
-                .or(() -> now.byTokenHash(ByteString.copyFrom(AccessTokens.digest(token))));
+        return tokens.filter(it -> it.accepts(token)).map(it -> Caller.OPERATOR).or(() -> now.byTokenHash(hash(token)));
     }
 
     /**
@@ -250,7 +277,12 @@ public final class AccessControl {
      * @return the caller; empty if the token is not valid
      */
     public Optional<Caller> byToken(String token) {
-        return byToken(token, policy);
+        return byToken(token, policy());
+    }
+
+    /** {@return the principal whose name is the {@linkplain #commonName common name} of a client certificate} */
+    public Optional<Caller> byCertificate(String commonName) {
+        return policy.byName(commonName);
     }
 
     /** {@return whether no request needs credentials, and nobody has any} */
@@ -276,7 +308,7 @@ public final class AccessControl {
     }
 
     /** {@return the common name in the certificate of a client; empty if it showed none} */
-    private static Optional<String> commonName(SSLSession tls) {
+    public static Optional<String> commonName(SSLSession tls) {
         try {
             for (Rdn part : new LdapName(tls.getPeerPrincipal().getName()).getRdns()) {
                 if (part.getType().equalsIgnoreCase("CN")) {
@@ -361,7 +393,7 @@ public final class AccessControl {
 
     /** Ends the streams whose callers have lost their permission. Must be called regularly, by one thread at a time. */
     public void recheckStreams() {
-        AccessPolicy now = policy;
+        AccessPolicy now = policy();
         Object content = tokens.map(AccessTokens::content).orElse("");
         if (now != checkedPolicy || content != checkedTokens) {
             checkedPolicy = now;

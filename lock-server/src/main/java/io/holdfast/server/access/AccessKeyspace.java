@@ -186,7 +186,9 @@ public final class AccessKeyspace implements HostedKeyspace {
         String refusal = switch (change.getChangeCase()) {
             case SET_PERMISSIONS -> setPermissions(change.getSetPermissions());
             case DELETE_PRINCIPAL -> delete(change.getDeletePrincipal());
-            case ADD_TOKEN -> addToken(change.getAddToken(), Long.parseLong(parts[0]));
+            case ADD_TOKEN ->
+                addToken(change.getAddToken().getName(), change.getAddToken().getSha256(), Long.parseLong(parts[0]), 0);
+            case ADD_EXPIRING_TOKEN -> addExpiringToken(change.getAddExpiringToken(), Long.parseLong(parts[0]));
             case REMOVE_TOKEN -> removeToken(change.getRemoveToken());
             case IS_REQUIRED -> require(change.getIsRequired());
             case ARE_IDS_BOUND -> bindIds(change.getAreIdsBound());
@@ -228,24 +230,35 @@ public final class AccessKeyspace implements HostedKeyspace {
         return "";
     }
 
-    private String addToken(ChangeAccessRequest.TokenChange request, long wallTimeMillis) {
-        Principal principal = principals.get(request.getName());
+    private String addExpiringToken(ChangeAccessRequest.ExpiringToken request, long addedMillis) {
+        return locks.featureLevel() < FeatureLevel.CLOSED_GATES
+                ? UNKNOWN_CHANGE
+                : addToken(request.getName(), request.getSha256(), addedMillis, request.getExpiresWallTimeMs());
+    }
+
+    private String addToken(String name, ByteString sha256, long addedMillis, long expiresMillis) {
+        Principal principal = principals.get(name);
         if (principal == null) {
-            return "NO_SUCH_PRINCIPAL there is no principal '" + request.getName() + "'";
+            return "NO_SUCH_PRINCIPAL there is no principal '" + name + "'";
         }
-        if (principal.getTokensList().stream().anyMatch(it -> it.getSha256().equals(request.getSha256()))) {
-            return "";
+        for (PrincipalToken known : principal.getTokensList()) {
+            if (known.getSha256().equals(sha256)) {
+                return known.getExpiresWallTimeMs() == expiresMillis
+                        ? ""
+                        : "INVALID_FIELD the access token exists with another end date; add a new token";
+            }
         }
         if (principal.getTokensCount() >= MAX_TOKENS) {
             return "LIMIT_REACHED limit reached: a principal can have at most " + MAX_TOKENS + " access tokens";
         }
-        if (policy.byTokenHash(request.getSha256()).isPresent()) {
+        if (policy.byTokenHash(sha256).isPresent()) {
             return "INVALID_FIELD the access token belongs to another principal";
         }
         return replace(principal.toBuilder()
                 .addTokens(PrincipalToken.newBuilder()
-                        .setSha256(request.getSha256())
-                        .setAddedWallTimeMs(wallTimeMillis))
+                        .setSha256(sha256)
+                        .setAddedWallTimeMs(addedMillis)
+                        .setExpiresWallTimeMs(expiresMillis))
                 .build());
     }
 
@@ -268,7 +281,7 @@ public final class AccessKeyspace implements HostedKeyspace {
         if (isUseless()) {
             isRequired = before;
             return "NO_ADMINISTRATOR first create a principal that has the permission admin for all locks, and an access"
-                    + " token";
+                    + " token that does not expire";
         }
         return "";
     }
@@ -322,14 +335,16 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     private static String lastAdministrator() {
-        return "NO_ADMINISTRATOR this is the last access token with the permission admin for all locks";
+        return "NO_ADMINISTRATOR this is the last access token with the permission admin for all locks that does not"
+                + " expire";
     }
 
-    /** {@return whether requests need a principal, but no principal could change that} */
+    /** {@return whether requests need a principal, but no principal could change that, now or after an expiry} */
     private boolean isUseless() {
         return isRequired
                 && principals.values().stream()
-                        .noneMatch(it -> it.getTokensCount() > 0
+                        .noneMatch(it -> it.getTokensList().stream()
+                                        .anyMatch(token -> token.getExpiresWallTimeMs() == 0)
                                 && it.getPermissionsList().stream().anyMatch(AccessKeyspace::isForAdministrators));
     }
 

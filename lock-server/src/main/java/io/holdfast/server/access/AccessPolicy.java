@@ -4,25 +4,48 @@ import com.google.protobuf.ByteString;
 import io.holdfast.core.keyspace.LeaseRights;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.Principal;
+import io.holdfast.v1.PrincipalToken;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The permissions of all principals at one log index. Immutable. */
 public final class AccessPolicy {
     /** A cluster without principals. */
     public static final AccessPolicy NONE = new AccessPolicy(List.of(), false, false, "", 0);
 
-    private final Map<String, Caller> byName = new HashMap<>();
-    private final Map<ByteString, Caller> byTokenHash = new HashMap<>();
+    /** The warning begins this long before a token expires, but not before the last third of its life. */
+    private static final long NOTICE_MILLIS = Duration.ofDays(30).toMillis();
+
+    private final Map<String, Caller> byName;
+    private final Map<ByteString, Credential> byTokenHash;
+
+    /** The tokens that expire, by their end in ms since 1970. */
+    private final NavigableMap<Long, List<PrincipalToken>> byEnd;
+
     private final Map<String, LeaseRights> rights = new ConcurrentHashMap<>();
     private final boolean isRequired;
     private final boolean areIdsBound;
     private final String nodeSecret;
     private final long revision;
+
+    /** Tokens that end at this time or earlier are refused. Always 0 in the replicated state, which has no clock. */
+    private final long expiredUpTo;
+
+    /** The last result of {@link #at}. */
+    private volatile @Nullable AccessPolicy afterExpiry;
+
+    private record Credential(Caller caller, long endMillis) {}
 
     AccessPolicy(
             Collection<Principal> principals,
@@ -30,15 +53,72 @@ public final class AccessPolicy {
             boolean areIdsBound,
             String nodeSecret,
             long revision) {
+        byName = new HashMap<>();
+        byTokenHash = new HashMap<>();
+        byEnd = new TreeMap<>();
         for (Principal principal : principals) {
             Caller caller = new Caller(principal.getName(), principal.getPermissionsList(), false);
             byName.put(principal.getName(), caller);
-            principal.getTokensList().forEach(token -> byTokenHash.put(token.getSha256(), caller));
+            for (PrincipalToken token : principal.getTokensList()) {
+                long end = token.getExpiresWallTimeMs();
+                byTokenHash.put(token.getSha256(), new Credential(caller, end == 0 ? Long.MAX_VALUE : end));
+                if (end != 0) {
+                    byEnd.computeIfAbsent(end, it -> new ArrayList<>()).add(token);
+                }
+            }
         }
         this.isRequired = isRequired;
         this.areIdsBound = areIdsBound;
         this.nodeSecret = nodeSecret;
         this.revision = revision;
+        this.expiredUpTo = 0;
+    }
+
+    private AccessPolicy(AccessPolicy stored, long expiredUpTo) {
+        this.byName = stored.byName;
+        this.byTokenHash = stored.byTokenHash;
+        this.byEnd = stored.byEnd;
+        this.isRequired = stored.isRequired;
+        this.areIdsBound = stored.areIdsBound;
+        this.nodeSecret = stored.nodeSecret;
+        this.revision = stored.revision;
+        this.expiredUpTo = expiredUpTo;
+    }
+
+    /**
+     * {@return these permissions without the tokens that have expired} Each expiry gives a new object, so calls that
+     * are under way notice it like a change of the permissions.
+     *
+     * @param wallClock the time in ms since 1970; is read only if a token has an end date
+     */
+    AccessPolicy at(LongSupplier wallClock) {
+        Long lastEnd = byEnd.isEmpty() ? null : byEnd.floorKey(wallClock.getAsLong());
+        if (lastEnd == null) {
+            return this;
+        }
+        AccessPolicy known = afterExpiry;
+        if (known == null || known.expiredUpTo != lastEnd) {
+            known = new AccessPolicy(this, lastEnd);
+            afterExpiry = known;
+        }
+        return known;
+    }
+
+    /** {@return the ends of the tokens that are still valid but should be replaced now, the earliest first} */
+    List<Instant> nearEnds(long nowMillis) {
+        return byEnd.subMap(nowMillis, false, nowMillis + NOTICE_MILLIS, true).values().stream()
+                .flatMap(List::stream)
+                .filter(it -> 3 * (it.getExpiresWallTimeMs() - nowMillis)
+                        <= it.getExpiresWallTimeMs() - it.getAddedWallTimeMs())
+                .map(it -> Instant.ofEpochMilli(it.getExpiresWallTimeMs()))
+                .toList();
+    }
+
+    /** {@return the end of the token with a SHA-256 hash, if it has expired} */
+    Optional<Instant> expiredOn(ByteString sha256) {
+        return Optional.ofNullable(byTokenHash.get(sha256))
+                .filter(it -> it.endMillis <= expiredUpTo)
+                .map(it -> Instant.ofEpochMilli(it.endMillis));
     }
 
     /** {@return the principal with a name} */
@@ -48,7 +128,8 @@ public final class AccessPolicy {
 
     /** {@return the principal that has the access token with a SHA-256 hash} */
     public Optional<Caller> byTokenHash(ByteString sha256) {
-        return Optional.ofNullable(byTokenHash.get(sha256));
+        Credential found = byTokenHash.get(sha256);
+        return found != null && found.endMillis > expiredUpTo ? Optional.of(found.caller) : Optional.empty();
     }
 
     /** {@return whether there are no principals} */

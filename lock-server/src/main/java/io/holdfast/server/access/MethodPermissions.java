@@ -171,6 +171,9 @@ public final class MethodPermissions {
     record Rule(Permission permission, Function<Object, Collection<String>> prefixes) {
         static final Rule NONE = new Rule(Permission.PERMISSION_UNSPECIFIED, request -> List.of());
 
+        /** The message must fit into the trailers of a response. */
+        private static final int SHOWN_PREFIXES = 2;
+
         /** {@return whether each use is recorded in the audit log} */
         boolean isAudited() {
             return permission == REVOKE || (permission == ADMIN && !equals(UNKNOWN));
@@ -198,9 +201,15 @@ public final class MethodPermissions {
 
         private ApiException denied(Caller caller, String locks) {
             String name = permission.name().toLowerCase(Locale.ROOT);
+            List<String> permitted = caller.prefixes(permission);
+            String hint = permitted.isEmpty()
+                    ? ""
+                    : ", only for names that begin with '"
+                            + String.join("', '", permitted.subList(0, Math.min(SHOWN_PREFIXES, permitted.size())))
+                            + (permitted.size() > SHOWN_PREFIXES ? "' and others" : "'");
             return ApiException.because(
                     ErrorReason.ACCESS_DENIED,
-                    "principal '" + caller.name() + "' does not have the permission " + name + " for " + locks,
+                    "principal '" + caller.name() + "' does not have the permission " + name + " for " + locks + hint,
                     Map.of("permission", name, "principal", caller.name()));
         }
     }

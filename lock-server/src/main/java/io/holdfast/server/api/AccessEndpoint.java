@@ -18,6 +18,7 @@ import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.AccessRule;
 import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.ChangeAccessRequest;
+import io.holdfast.v1.ChangeAccessRequest.ExpiringToken;
 import io.holdfast.v1.ChangeAccessRequest.SetPermissions;
 import io.holdfast.v1.ChangeAccessRequest.TokenChange;
 import io.holdfast.v1.ChangeAccessResponse;
@@ -26,6 +27,7 @@ import io.holdfast.v1.GetCallerResponse;
 import io.holdfast.v1.ListPrincipalsRequest;
 import io.holdfast.v1.ListPrincipalsResponse;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.HexFormat;
 
 /** Implements the gRPC service for principals and their permissions. */
@@ -33,6 +35,7 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
     private static final int HASH_BYTES = 32;
     private static final int SECRET_BYTES = 32;
     private static final int MAX_RULES = 100;
+    private static final Instant LATEST_END = Instant.parse("+10000-01-01T00:00:00Z");
 
     private final ReplicatedStore store;
     private final LeaderRouter router;
@@ -90,6 +93,7 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
             case SET_PERMISSIONS -> check(fields, request.getSetPermissions());
             case DELETE_PRINCIPAL -> name(fields, "delete_principal", request.getDeletePrincipal());
             case ADD_TOKEN -> check(fields, "add_token", request.getAddToken());
+            case ADD_EXPIRING_TOKEN -> check(fields, request.getAddExpiringToken());
             case REMOVE_TOKEN -> check(fields, "remove_token", request.getRemoveToken());
             case IS_REQUIRED, ARE_IDS_BOUND -> {}
             case CHANGE_NOT_SET -> fields.require(false, "change", "missing", "one of the fields of the request");
@@ -130,13 +134,30 @@ final class AccessEndpoint extends AccessServiceGrpc.AccessServiceImplBase {
         fields.require(hash.size() == HASH_BYTES, field + ".sha256", hash.size() + " bytes", HASH_BYTES + " bytes");
     }
 
+    private static void check(RequestValidator fields, ExpiringToken request) {
+        check(
+                fields,
+                "add_expiring_token",
+                TokenChange.newBuilder()
+                        .setName(request.getName())
+                        .setSha256(request.getSha256())
+                        .build());
+        Instant end = Instant.ofEpochMilli(request.getExpiresWallTimeMs());
+        Instant now = Instant.now();
+        fields.require(
+                end.isAfter(now) && end.isBefore(LATEST_END),
+                "add_expiring_token.expires_wall_time_ms",
+                end.toString(),
+                "after the present time of the node, " + now + ", and before the year 10000");
+    }
+
     private static void name(RequestValidator fields, String field, String name) {
         fields.require(Names.isName(name), field, "'" + name + "'", Names.LIMIT);
     }
 
     private ChangeAccessResponse changed(ChangeAccessRequest request, Answer<Outcome> answer) {
         int level = store.featureLevel().value();
-        if (request.hasAreIdsBound() && level < FeatureLevel.CLOSED_GATES) {
+        if ((request.hasAreIdsBound() || request.hasAddExpiringToken()) && level < FeatureLevel.CLOSED_GATES) {
             throw ResponseMapper.failure(new Outcome.FeatureLevelTooLow(FeatureLevel.CLOSED_GATES, level));
         }
         if (!(answer.value() instanceof Outcome.KeyspaceReply reply)) {

@@ -171,6 +171,11 @@ public final class ConfigFile {
                 ConfigKeys.TLS_CERTIFICATE,
                 "a PEM file, because tls.ca and tls.client-ca need it",
                 ConfigKeys.TLS_KEY);
+        require(
+                value(ConfigKeys.TLS_CLIENT_CA).isPresent() || !value(ConfigKeys.CERTIFICATES_AT_ALL_PORTS),
+                ConfigKeys.TLS_CLIENT_CA,
+                "a PEM file, because tls.principals is all-ports",
+                ConfigKeys.CERTIFICATES_AT_ALL_PORTS);
         boolean isRaftEncrypted = value(ConfigKeys.TLS_RAFT) == RaftEncryption.REQUIRED;
         String needed = "a PEM file, because tls.raft is required";
         require(hasCertificate || !isRaftEncrypted, ConfigKeys.TLS_CERTIFICATE, needed, ConfigKeys.TLS_KEY);

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -185,6 +186,17 @@ public final class ConfigKeys {
 
     public static final ConfigKey<Optional<Path>> TLS_CLIENT_CA = add(optionalFile("tls.client-ca", "a PEM file", """
             If it is set, clients and other members must show a certificate that this authority signed."""));
+
+    /** Whether a client certificate names a principal at the ports of the doors too. */
+    public static final ConfigKey<Boolean> CERTIFICATES_AT_ALL_PORTS = add(key(
+            "tls.principals",
+            "grpc-and-http",
+            "grpc-and-http or all-ports",
+            """
+            The ports at which a client without an access token is the principal that the common name (CN) of its
+            certificate names. all-ports adds those for Redis, etcd and ZooKeeper clients, and needs tls.client-ca.""",
+            text -> Optional.ofNullable(
+                    Map.of("grpc-and-http", false, "all-ports", true).get(text))));
 
     public static final ConfigKey<RaftEncryption> TLS_RAFT = add(key(
             "tls.raft",

@@ -48,7 +48,13 @@ final class DoorConnection implements DoorClient {
     /** Stands for the connection, which all forks share. */
     private final ClientEntry connection;
 
+    /** The common name of the client's certificate; empty if there is none, or if it names no principal here. */
+    private final Supplier<Optional<String>> certificate;
+
     private boolean isInLogOrder;
+
+    /** Other threads read it when they confirm an admission. */
+    private volatile boolean wasTokenRefused;
 
     /** Finds the current permissions of the credentials that the client has sent. */
     private Supplier<Optional<Caller>> credentials;
@@ -65,21 +71,23 @@ final class DoorConnection implements DoorClient {
             SocketAddress address,
             ConnectionLimits limits,
             int maxCommandBytes,
-            ClientEntry connection) {
+            ClientEntry connection,
+            Supplier<Optional<String>> certificate) {
         this.endpoint = endpoint;
         this.reads = reads;
         this.access = access;
         this.address = address;
         this.limits = limits;
         this.maxCommandBytes = maxCommandBytes;
-        this.credentials = ifKnown(access::withoutCredentials);
+        this.certificate = certificate;
+        this.credentials = ifKnown(this::withoutToken);
         this.connection = connection;
         this.commands = new OrderedCommands(endpoint, connection, limits.buffers());
     }
 
     @Override
     public DoorClient fork() {
-        return new DoorConnection(endpoint, reads, access, address, limits, maxCommandBytes, connection);
+        return new DoorConnection(endpoint, reads, access, address, limits, maxCommandBytes, connection, certificate);
     }
 
     @Override
@@ -89,6 +97,12 @@ final class DoorConnection implements DoorClient {
 
     private Supplier<Optional<Caller>> ifKnown(Supplier<Optional<Caller>> caller) {
         return () -> access.knowsPermissions() ? caller.get() : Optional.empty();
+    }
+
+    /** As at the client port, a certificate does not replace a token that is not valid. */
+    private Optional<Caller> withoutToken() {
+        Optional<Caller> certified = certificate.get().flatMap(access::byCertificate);
+        return certified.isEmpty() ? access.withoutCredentials() : certified.filter(it -> !wasTokenRefused);
     }
 
     @Override
@@ -118,6 +132,8 @@ final class DoorConnection implements DoorClient {
                 .isPresent();
         if (isValid) {
             use(ifKnown(() -> access.byToken(token)));
+        } else {
+            wasTokenRefused = true;
         }
         return isValid;
     }
@@ -129,7 +145,8 @@ final class DoorConnection implements DoorClient {
 
     @Override
     public void logout() {
-        use(ifKnown(access::withoutCredentials));
+        wasTokenRefused = false;
+        use(ifKnown(this::withoutToken));
     }
 
     private void use(Supplier<Optional<Caller>> sent) {

@@ -107,6 +107,10 @@ public final class DoorPort implements AutoCloseable {
                     @Override
                     protected void initChannel(Channel client) {
                         tls.ifPresent(it -> client.pipeline().addLast(it.newHandler(client.alloc())));
+                        CertificateName certificate = new CertificateName();
+                        if (config.get(ConfigKeys.CERTIFICATES_AT_ALL_PORTS)) {
+                            client.pipeline().addLast(certificate);
+                        }
                         CountedLimits limits =
                                 new CountedLimits(counts.account(client, buffers), counts, ClientEntry.of(client));
                         DoorConnection connection = new DoorConnection(
@@ -116,7 +120,8 @@ public final class DoorPort implements AutoCloseable {
                                 client.remoteAddress(),
                                 limits,
                                 services.maxCommandBytes(),
-                                ClientEntry.of(client));
+                                ClientEntry.of(client),
+                                certificate::get);
                         client.pipeline().addLast(new EarlyRequests(progress, limits, leaderWait));
                         opened.serve(client, connection);
                     }

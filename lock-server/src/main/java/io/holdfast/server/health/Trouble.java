@@ -41,6 +41,8 @@ public record Trouble(Kind kind, String message) {
         CERTIFICATE_EXPIRES,
         /** Clients or other nodes refuse the certificate of the node. */
         CERTIFICATE_INVALID,
+        /** An access token expires soon. */
+        TOKEN_EXPIRES,
         /** Every program that reaches the Raft port can change the cluster. */
         RAFT_PORT_OPEN,
         /** The address of a member leads to another node, or a node of another cluster sends requests. */

@@ -145,6 +145,18 @@ final class HealthRule {
         return (bytes >> 20) + " MiB";
     }
 
+    /** Names no principal, because everybody can read the health of a node. */
+    static Optional<Trouble> tokens(List<Instant> nearEnds, Instant now) {
+        return nearEnds.stream()
+                .findFirst()
+                .map(first -> new Trouble(
+                        Kind.TOKEN_EXPIRES,
+                        (nearEnds.size() == 1
+                                        ? "an access token"
+                                        : "the first of " + nearEnds.size() + " access tokens")
+                                + " expires in " + Duration.between(now, first).toDays() + " days, on " + first));
+    }
+
     static Optional<Trouble> certificate(Instant expiry, Instant now) {
         if (expiry.isBefore(now)) {
             return Optional.of(new Trouble(Kind.CERTIFICATE_EXPIRES, "the certificate expired on " + expiry));

@@ -103,6 +103,7 @@ public final class Node implements AutoCloseable {
     // Only for the timer's thread.
     private Optional<String> lastLeader = Optional.empty();
     private boolean wasHeapTooSmall;
+    private Optional<Trouble> lastTokenWarning = Optional.empty();
 
     private Node(ServerConfig config, DataFolder folder, DoorSecurity security, FatalListener fatal) {
         this.config = config;
@@ -259,6 +260,11 @@ public final class Node implements AutoCloseable {
                         "When the certificate of this node expires, in seconds since 1970",
                         certificates,
                         it -> it.expires().getEpochSecond()));
+        metrics.gauge(
+                "holdfast.access.tokens.expiring",
+                "Access tokens that expire soon",
+                security.access(),
+                it -> it.nearTokenEnds().size());
         watchLimits(started.portCounts());
         metrics.gauge("holdfast.watchers", "Watchers of this node", watchers, WatchHub::watcherCount);
         StatusPages statusPages = new StatusPages(metrics, () -> health(started));
@@ -398,6 +404,7 @@ public final class Node implements AutoCloseable {
                                         cluster.memory().troubles(StoreMemory.heapMib()).stream(),
                                         conflicts.trouble().stream(),
                                         encryptionProblems().stream(),
+                                        expiringTokens().stream(),
                                         cluster.keyspaceFailures().troubles().stream(),
                                         peerTroubles.list(started.wrongPeers(), view).stream(),
                                         doorPorts.stream().flatMap(it -> it.notifier().trouble().stream()))
@@ -422,6 +429,7 @@ public final class Node implements AutoCloseable {
         peerTroubles.reloadIfChanged();
         levels.poll();
         warnOfHeap();
+        warnOfTokens();
         conflicts.update(cluster.conflicts());
         cluster.freshness().poll();
         security.access().recheckStreams();
@@ -443,6 +451,21 @@ public final class Node implements AutoCloseable {
     private boolean isUpToDate() {
         OptionalLong silence = cluster.freshness().silenceMillis();
         return silence.isPresent() && silence.getAsLong() <= HealthRule.MAX_AGE.toMillis();
+    }
+
+    private Optional<Trouble> expiringTokens() {
+        return HealthRule.tokens(security.access().nearTokenEnds(), Instant.now());
+    }
+
+    /** The message contains the number of days, so it is logged once a day. */
+    private void warnOfTokens() {
+        Optional<Trouble> warning = expiringTokens();
+        if (warning.isPresent() && !warning.equals(lastTokenWarning)) {
+            LOG.warn(
+                    "Clients will soon be refused: {}; see 'holdfast auth list'",
+                    warning.get().message());
+        }
+        lastTokenWarning = warning;
     }
 
     private void warnOfHeap() {

@@ -18,9 +18,12 @@ import io.holdfast.v1.ChangeAccessRequest;
 import io.holdfast.v1.ChangeAccessRequest.SetPermissions;
 import io.holdfast.v1.ChangeAccessRequest.TokenChange;
 import io.holdfast.v1.ErrorReason;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -179,5 +182,79 @@ class AccessKeyspaceTest {
                 .isEqualTo(ErrorReason.INVALID_FIELD);
         assertThat(change(ChangeAccessRequest.newBuilder().setAddToken(token("c", HASH)), "5ec2e7"))
                 .isEqualTo(ErrorReason.NO_SUCH_PRINCIPAL);
+    }
+
+    private static ChangeAccessRequest.Builder expiring(String principal, ByteString hash, long endMillis) {
+        return ChangeAccessRequest.newBuilder()
+                .setAddExpiringToken(ChangeAccessRequest.ExpiringToken.newBuilder()
+                        .setName(principal)
+                        .setSha256(hash)
+                        .setExpiresWallTimeMs(endMillis));
+    }
+
+    @Test
+    void a_token_is_refused_from_its_end_on_also_after_a_snapshot() {
+        assertThat(change(rules("a", Permission.READ, ""), "5ec2e7")).isNull();
+        assertThat(change(expiring("a", HASH, 5_000), "5ec2e7")).isNull();
+        assertThat(change(expiring("a", HASH, 5_000), "5ec2e7")).as("a retry").isNull();
+        assertThat(change(expiring("a", HASH, 6_000), "5ec2e7")).isEqualTo(ErrorReason.INVALID_FIELD);
+        Changes changes = table.takeChanges();
+
+        LockTable restored = LockTable.restore(Limits.DEFAULT, changes.store(), changes.present(), NodeKeyspaces.ALL);
+
+        AccessPolicy policy = AccessKeyspace.of(restored).policy();
+        assertThat(policy.at(() -> 4_999).byTokenHash(HASH)).isPresent();
+        assertThat(policy.at(() -> 5_000).byTokenHash(HASH)).isEmpty();
+        assertThat(policy.at(() -> 4_999).byTokenHash(HASH))
+                .as("after a wrong clock was corrected")
+                .isPresent();
+        assertThat(policy.byTokenHash(HASH)).as("in the replicated state").isPresent();
+    }
+
+    @Test
+    void the_warning_begins_30_days_before_the_end_or_in_the_last_third_of_a_short_life() {
+        long day = Duration.ofDays(1).toMillis();
+        long added = 1_000;
+        assertThat(change(rules("a", Permission.READ, ""), "5ec2e7")).isNull();
+        assertThat(change(expiring("a", HASH, added + 3 * day), "5ec2e7")).isNull();
+        assertThat(change(expiring("a", HASH.substring(1), added + 365 * day), "5ec2e7"))
+                .isNull();
+
+        assertThat(LongStream.of(2 * day - 1, 2 * day, 3 * day, 335 * day - 1, 335 * day, 365 * day)
+                        .mapToObj(age -> policy().nearEnds(added + age).size()))
+                .containsExactly(0, 1, 0, 0, 1, 0);
+    }
+
+    @Test
+    void a_token_that_expires_cannot_be_the_last_one_of_an_administrator() {
+        ChangeAccessRequest.Builder enable = ChangeAccessRequest.newBuilder().setIsRequired(true);
+        assertThat(change(rules("ops", Permission.ADMIN, ""), "5ec2e7")).isNull();
+        assertThat(change(expiring("ops", HASH.substring(1), 5_000), "5ec2e7")).isNull();
+        assertThat(change(enable, "5ec2e7")).isEqualTo(ErrorReason.NO_ADMINISTRATOR);
+        assertThat(change(ChangeAccessRequest.newBuilder().setAddToken(token("ops", HASH)), "5ec2e7"))
+                .isNull();
+        assertThat(change(enable, "5ec2e7")).isNull();
+
+        assertThat(change(ChangeAccessRequest.newBuilder().setRemoveToken(token("ops", HASH)), "5ec2e7"))
+                .isEqualTo(ErrorReason.NO_ADMINISTRATOR);
+    }
+
+    /** An earlier version does not know the change, and all nodes must have the same state. */
+    @Test
+    void a_token_with_an_end_is_not_added_below_feature_level_9() {
+        LockTable old = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
+        List<Command> commands = new ArrayList<>(List.of(new Command.RaiseFeatureLevel(FeatureLevel.ZOOKEEPER)));
+        for (ChangeAccessRequest.Builder change :
+                List.of(rules("a", Permission.READ, ""), expiring("a", HASH, 5_000))) {
+            commands.add(new Command.OnKeyspace(
+                    AccessKeyspace.TYPE.id(), AccessKeyspace.encode(change.build(), 1_000, "5ec2e7")));
+        }
+        for (Command command : commands) {
+            var unused = old.apply(new Position(old.appliedIndex() + 2, 0, 0), List.of(command));
+        }
+
+        assertThat(AccessKeyspace.of(old).principals())
+                .singleElement()
+                .satisfies(it -> assertThat(it.getTokensList()).isEmpty());
     }
 }

@@ -51,6 +51,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -192,6 +193,58 @@ class PermissionsTest {
         call.recheck();
 
         assertThat(sent).containsExactly(WatchResponse.getDefaultInstance(), Status.Code.UNAUTHENTICATED);
+    }
+
+    @Test
+    void an_expired_token_ends_streams_and_requests_whose_headers_came_earlier() {
+        PermissionCases.create(door, access);
+        AtomicLong now = new AtomicLong(1_999);
+        access.useClock(now::get);
+        String token = "token-with-an-end-0123456789";
+        PermissionCases.change(door, access, expiring(token, 2_000));
+        WatchRequest request = WatchRequest.newBuilder().setPrefix("orders/").build();
+        List<Object> sent = new ArrayList<>();
+        List<CheckedCall<WatchRequest, WatchResponse>> calls = Stream.generate(() -> new CheckedCall<>(
+                        new RecordingCall(sent),
+                        access,
+                        AccessControl.headers(token),
+                        access.byToken(token).orElseThrow(),
+                        access.policy()))
+                .limit(2)
+                .toList();
+        access.opened(calls.getFirst());
+        calls.getFirst().check(request);
+        calls.getFirst().sendMessage(WatchResponse.getDefaultInstance());
+        access.recheckStreams();
+
+        now.set(2_000);
+        calls.getFirst().sendMessage(WatchResponse.getDefaultInstance());
+        access.recheckStreams();
+
+        assertThat(sent).containsExactly(WatchResponse.getDefaultInstance(), Status.Code.UNAUTHENTICATED);
+        assertThatThrownBy(() -> calls.getLast().check(request))
+                .hasMessageContaining("the access token of the request expired on 1970-01-01T00:00:02Z");
+    }
+
+    @Test
+    void the_end_of_a_token_must_be_in_the_future() {
+        PermissionCases.create(door, access);
+        String admin = new PermissionCases.Row(Permission.ADMIN, true).token();
+
+        // The third one is a time in seconds.
+        for (long end : new long[] {0, -1, 4_000_000_000L, Long.MAX_VALUE, Long.MIN_VALUE}) {
+            assertThatThrownBy(() -> as(admin).changeAccess(expiring("token", end)))
+                    .hasMessageContainingAll("INVALID_ARGUMENT", "expires_wall_time_ms", "after the present time");
+        }
+    }
+
+    private static ChangeAccessRequest expiring(String token, long endMillis) {
+        return ChangeAccessRequest.newBuilder()
+                .setAddExpiringToken(ChangeAccessRequest.ExpiringToken.newBuilder()
+                        .setName("p2-orders")
+                        .setSha256(PermissionCases.token("", token).getSha256())
+                        .setExpiresWallTimeMs(endMillis))
+                .build();
     }
 
     /** A watch that records its messages and the code of its end. */

@@ -212,6 +212,9 @@ class ConfigFileTest {
                         + " tls.certificate and tls.key must be set together",
                 "tls: {client-ca: holdfast.yaml}     | tls.certificate is not set; it must be a PEM file, because"
                         + " tls.ca and tls.client-ca need it",
+                "tls: {principals: all-ports}        | tls.client-ca is not set; it must be a PEM file, because"
+                        + " tls.principals is all-ports",
+                "tls: {principals: all}              | tls.principals is \"all\"; it must be grpc-and-http or all-ports",
                 "tls: {key: no.key}                  | tls.key is \"no.key\"; it must be a PEM file, or none; ",
                 "access: {tokens: nowhere}           | access.tokens is \"nowhere\"; it must be a file, or none; ",
                 "bind: {http: 'a:1', redis: 'a:1'}   | bind.http is \"a:1\"; it must be different from bind.redis",

@@ -119,6 +119,15 @@ class HealthRuleTest {
     }
 
     @Test
+    void access_tokens_that_expire_soon_are_one_problem() {
+        Instant end = NOW.plus(Duration.ofDays(3));
+
+        assertThat(HealthRule.tokens(List.of(), NOW)).isEmpty();
+        assertThat(HealthRule.tokens(List.of(end, end.plusSeconds(1)), NOW).map(Trouble::message))
+                .contains("the first of 2 access tokens expires in 3 days, on 2026-03-04T12:00:00Z");
+    }
+
+    @Test
     void a_certificate_that_expires_soon_is_reported_as_a_problem() {
         certificateExpires = Optional.of(NOW.plus(Duration.ofDays(31)));
         assertThat(messages()).isEmpty();

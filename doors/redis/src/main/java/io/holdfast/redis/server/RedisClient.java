@@ -40,7 +40,9 @@ final class RedisClient implements CommandSubmitter {
     }
 
     private Optional<DoorCaller> caller() {
-        return password.isPresent() && !hasLoggedIn ? Optional.empty() : node.caller();
+        // Before a login, only a client certificate gives the caller a name.
+        return node.caller()
+                .filter(it -> password.isEmpty() || hasLoggedIn || !it.name().isEmpty());
     }
 
     @Override

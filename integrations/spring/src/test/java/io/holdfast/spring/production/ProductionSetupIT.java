@@ -15,6 +15,7 @@ import static io.holdfast.spring.production.ProductionSetup.ZOOKEEPER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.jepsen.process.JavaCommand;
@@ -27,13 +28,13 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import javax.tools.ToolProvider;
 import org.apache.curator.framework.CuratorFramework;
@@ -144,7 +145,10 @@ class ProductionSetupIT {
         Result refused = setup.attempt(SHOP, "holdfast acquire payroll/1");
 
         assertThat(refused.exitCode()).isEqualTo(5);
-        assertThat(refused.output()).contains("'shop' does not have the permission");
+        assertThat(refused.output())
+                .contains(
+                        "'shop' does not have the permission",
+                        ", only for names that begin with 'my-lock', 'orders/' and");
     }
 
     @Test
@@ -157,7 +161,7 @@ class ProductionSetupIT {
 
         for (String driver : List.of(python, python + " asyncio", node)) {
             String commands =
-                    "printf '%s\\n' 'try payroll/1' 'lock orders/script ttl=600 wait=60' 'release orders/script' | "
+                    "printf '%s\\n' 'try payroll/1' 'lock orders/script ttl=3024000 wait=60' 'release orders/script' | "
                             + driver;
             assertThat(setup.run(SHOP, commands))
                     .matches("Denied false: .*'shop' does not have the permission.*\\n\\d+\\nok\\n");
@@ -169,11 +173,83 @@ class ProductionSetupIT {
     void up_prints_the_variables_and_keeps_the_secrets_private() throws IOException {
         assertThat(setup.outputOfUp())
                 .contains(Files.readString(folder.resolve("cluster/app.env")), "console    " + site(1))
-                .contains("export HOLDFAST_ENDPOINTS=" + setup.address(CLIENT + 1), "/tls/app.key\n");
-        for (String secret : List.of("ca.key", "n1.key", "app.key", "app.token", "admin.key", "admin.token")) {
+                .contains("export HOLDFAST_ENDPOINTS=" + setup.address(CLIENT + 1), "/tls/app.key\n")
+                .contains("redis      " + setup.address(REDIS + 1) + ",", "etcd       " + setup.address(ETCD + 1) + ",")
+                .contains("zookeeper  " + setup.address(ZOOKEEPER + 1) + ",", "/tls/admin.p12 (password holdfast)");
+        for (String secret :
+                List.of("ca.key", "n1.key", "app.key", "app.token", "admin.key", "admin.token", "admin.p12")) {
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve("tls/" + secret))))
                     .isEqualTo("rw-------");
         }
+    }
+
+    /** The commands of the manual, with the real programs instead of those in {@code bin}. */
+    private static String eachProtocol() throws IOException {
+        String recipe = script(Recipes.EACH_PROTOCOL)
+                .replace("~/.holdfast/local", "cluster")
+                .replace("etcdctl ", "etcdctl --dial-timeout 1m --command-timeout 1m ")
+                .replace("curl ", "curl -sS --retry 6 ");
+        for (int port : List.of(REDIS, HTTP, ETCD)) {
+            recipe = recipe.replace(Integer.toString(7401 + port), Integer.toString(setup.port(port + 2)));
+        }
+        return "PATH=${PATH#*:}\nexport no_proxy=127.0.0.1\n" + recipe;
+    }
+
+    @Test
+    void the_first_lock_with_each_protocol_works() throws IOException {
+        assertThat(setup.run(STRANGER, eachProtocol()))
+                .contains("\"granted\":{\"name\":\"app/http\"", "OK\n", "I hold app/etcd\n");
+    }
+
+    @Test
+    void a_certificate_is_the_principal_at_each_port_unless_the_client_sends_a_token() throws IOException {
+        String tls = " --cacert tls/ca.pem --cert tls/app.pem --key tls/app.key ";
+        List<List<String>> commandsAndTokenOptions = List.of(
+                List.of(
+                        "./holdfast acquire NAME --tls-certificate tls/app.pem --tls-key tls/app.key TOKEN",
+                        "--access-token-file <(echo SECRET)"),
+                List.of(
+                        "curl -f --retry 6" + tls + "TOKEN " + site(2)
+                                + "/v1/lock/acquire -H 'Content-Type: application/json'"
+                                + " -d '{\"name\": \"NAME\", \"owner\": \"w\"}'",
+                        "-H 'Authorization: Bearer SECRET'"),
+                List.of(
+                        "redis-cli -e --tls" + tls + "TOKEN -p " + setup.port(REDIS + 2) + " SET NAME w PX 9000",
+                        "-a SECRET"),
+                List.of(
+                        "etcdctl --dial-timeout 1m --command-timeout 1m" + tls + "TOKEN --endpoints "
+                                + setup.address(ETCD + 2) + " put NAME w",
+                        "--user shop:SECRET"));
+        String shopToken = Files.readString(folder.resolve("shop-token")).strip();
+        record Case(String token, String prefix, boolean isAllowed) {}
+
+        for (Case it : List.of(
+                new Case("", "app/", true),
+                new Case("", "orders/", false),
+                new Case(shopToken, "orders/", true),
+                new Case("wrong-0123456789012", "app/", false))) {
+            for (List<String> port : commandsAndTokenOptions) {
+                String command = port.getFirst()
+                        .replace(
+                                "TOKEN",
+                                it.token().isEmpty() ? "" : port.getLast().replace("SECRET", it.token()))
+                        .replace("NAME", it.prefix() + UUID.randomUUID());
+                Result result = setup.attempt(STRANGER, "PATH=${PATH#*:}\nexport no_proxy=127.0.0.1\n" + command);
+                assertThat(result.exitCode() == 0).as("%s: %s", command, result).isEqualTo(it.isAllowed());
+            }
+            try (CuratorFramework curator = curator("app", it.token())) {
+                Throwable refusal = catchThrowable(() ->
+                        curator.create().creatingParentsIfNeeded().forPath("/" + it.prefix() + UUID.randomUUID()));
+                assertThat(refusal == null).as("ZooKeeper, %s: %s", it, refusal).isEqualTo(it.isAllowed());
+            }
+        }
+    }
+
+    @Test
+    void an_administrator_makes_a_token_with_an_end_date() throws IOException {
+        String recipe = script(Recipes.TOKEN_END).replace("> shop-token", "> new-token");
+
+        assertThat(setup.run(ADMIN, recipe)).containsPattern("shop .* \\p{XDigit}{12} \\(expires \\d{4}-");
     }
 
     /** The first {@code up} of an installation waits for this program. */
@@ -419,7 +495,12 @@ class ProductionSetupIT {
 
     /** {@return a started client of the limited principal, with the settings of the manual} */
     private static CuratorFramework curator() throws IOException {
-        setup.run(SHOP, "cat tls/host-1.key tls/host-1.pem > tls/app-with-key.pem");
+        return curator("host-1", Files.readString(folder.resolve("shop-token")).strip());
+    }
+
+    /** {@return a started client; without credentials of {@code shop} if the token is empty} */
+    private static CuratorFramework curator(String certificate, String token) throws IOException {
+        setup.run(SHOP, "cat tls/" + certificate + ".key tls/" + certificate + ".pem > tls/app-with-key.pem");
         ZKClientConfig tls = new ZKClientConfig();
         for (String line : page("docs/zookeeper.md").all("(?m)^(zookeeper\\.\\S+=\\S+)$")) {
             String[] parts = line.split("=", 2);
@@ -427,15 +508,15 @@ class ProductionSetupIT {
                     parts[0],
                     line.endsWith(".pem") ? folder.resolve("tls/" + parts[1]).toString() : parts[1]);
         }
-        String credentials =
-                "shop:" + Files.readString(folder.resolve("shop-token")).strip();
 
-        CuratorFramework curator = CuratorFrameworkFactory.builder()
+        CuratorFrameworkFactory.Builder builder = CuratorFrameworkFactory.builder()
                 .connectString(setup.address(ZOOKEEPER + 1) + "," + setup.address(ZOOKEEPER + 2))
                 .zkClientConfig(tls)
-                .authorization("digest", credentials.getBytes(UTF_8))
-                .retryPolicy(new RetryNTimes(10, 1_000))
-                .build();
+                .retryPolicy(new RetryNTimes(10, 1_000));
+        if (!token.isEmpty()) {
+            builder.authorization("digest", ("shop:" + token).getBytes(UTF_8));
+        }
+        CuratorFramework curator = builder.build();
         curator.start();
         return curator;
     }
@@ -687,6 +768,8 @@ class ProductionSetupIT {
 
         assertThat(renewed).contains("renewed tls/n1.pem", "renewed tls/app.pem", "not renewed: tls/foreign.pem");
         assertThat(folder.resolve("tls/n1.key")).hasContent(key);
+        assertThat(setup.run(STRANGER, "openssl pkcs12 -in tls/app.p12 -passin pass:holdfast -nodes"))
+                .contains(setup.run(STRANGER, "openssl x509 -in tls/app.pem"), "BEGIN PRIVATE KEY");
         assertThat(folder.resolve("tls/n1.pem")).content().isNotEqualTo(before);
         for (int node = 1; node <= 3; node++) {
             String expected = setup.run(STRANGER, "openssl x509 -in tls/n" + node + ".pem");
@@ -737,7 +820,7 @@ class ProductionSetupIT {
                 .replace("lock-4:7401", setup.address(CLIENT + 4))
                 .replace("lock-4:7411", setup.address(RAFT + 4));
 
-        try (Running node = setup.begin(STRANGER, "exec holdfast server --config n4.yaml")) {
+        try (Running node = setup.begin(STRANGER, "exec holdfast server --config n4.yaml --log-format json")) {
             node.awaitOutput("holdfast cluster add n4");
             setup.run(ADMIN, add);
             // A transfer fails if the node is too slow to win its election.
@@ -748,7 +831,9 @@ class ProductionSetupIT {
             setup.run(ADMIN, "holdfast cluster remove n4");
 
             assertThat(node.process().waitFor()).as(node.output()).isEqualTo(70);
-            assertThat(node.output()).contains("n4 is the leader now");
+            assertThat(node.output())
+                    .containsPattern(
+                            "(?m)^\\{\"timestamp\":\\d+,\"level\":\"INFO\",.*\"formattedMessage\":\"[^\"]*n4 is the leader now");
         }
     }
 
@@ -790,6 +875,15 @@ class ProductionSetupIT {
 
         restoreAllNodes();
 
+        // The nodes now have the default of tls.principals.
+        String certificateOnly = "PATH=${PATH#*:}\nexport no_proxy=127.0.0.1\n"
+                + "tls='--cacert tls/ca.pem --cert tls/app.pem --key tls/app.key'\n"
+                + "redis-cli --tls $tls -p " + setup.port(REDIS + 1) + " GET app/1\n"
+                + etcdctl + " --dial-timeout 1m --command-timeout 1m $tls get app/1";
+        assertThat(setup.attempt(STRANGER, certificateOnly).output()).contains("NOAUTH", "user name is empty");
+        try (CuratorFramework curator = curator("app", "")) {
+            assertThatThrownBy(() -> curator.checkExists().forPath("/app/1")).isInstanceOf(KeeperException.class);
+        }
         assertThat(setup.run(SHOP, get + "'")).contains(token);
         assertThat(acquire("orders/restored")).hasSize(19);
         assertThat(setup.run(SHOP, etcdctl + " get orders/etcd-kept")).contains("before");
@@ -816,10 +910,11 @@ class ProductionSetupIT {
                 .replace("FILE", "last-state.zip")
                 .replace("NUMBER", setup.run(STRANGER, "date +%s").strip());
         for (int node = 1; node <= 3; node++) {
+            Path config = folder.resolve("cluster/n" + node + "/config.yaml");
             Files.writeString(
-                    folder.resolve("cluster/n" + node + "/config.yaml"),
-                    "access: { tokens: ../../access-tokens }\n",
-                    StandardOpenOption.APPEND);
+                    config,
+                    Files.readString(config).replace("  principals: all-ports\n", "")
+                            + "access: { tokens: ../../access-tokens }\n");
             setup.run(STRANGER, onNode(node, restore));
         }
         setup.run(STRANGER, UP);

@@ -25,6 +25,8 @@ enum Recipes {
     PRINCIPALS("docs/security.md", "Permissions"),
     TOKEN_FILE("docs/security.md", "Access tokens in a file"),
     UP_SECURE("docs/tls.md", "Try it on one machine"),
+    EACH_PROTOCOL("docs/tls.md", "A first lock with each protocol"),
+    TOKEN_END("docs/security.md", "Tokens with an end date"),
     CERTIFICATES("docs/tls.md", "Certificates"),
     RENEWAL("docs/tls.md", "Replace certificates"),
     BACKUP("docs/maintenance.md", "Backup"),

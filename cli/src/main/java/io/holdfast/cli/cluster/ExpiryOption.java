@@ -1,0 +1,72 @@
+package io.holdfast.cli.cluster;
+
+import io.holdfast.cli.output.JsonObject;
+import io.holdfast.cli.output.LocalTimes;
+import io.holdfast.client.AccessAdmin;
+import io.holdfast.protocol.DurationText;
+import io.holdfast.protocol.InvisibleCharacters;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
+
+/** The option for the end date of a new access token. */
+final class ExpiryOption {
+    private static final String FORMS =
+            "write a duration such as 90d, or a date such as 2030-03-31 or 2030-03-31T18:00";
+    private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
+
+    @Option(
+            names = "--expires",
+            paramLabel = "WHEN",
+            converter = Converter.class,
+            description = "When the token stops working: after a duration (90d), at the start of a day (2030-03-31), or"
+                    + " at a time (2030-03-31T18:00Z). Local time without an offset (default: never).")
+    private @Nullable Instant expires;
+
+    /** Reads the value of the option. */
+    static final class Converter implements ITypeConverter<Instant> {
+        @Override
+        public Instant convert(String text) {
+            return parse(text, ZonedDateTime.now(ZoneId.systemDefault()));
+        }
+    }
+
+    static Instant parse(String typed, ZonedDateTime now) {
+        String text = InvisibleCharacters.strip(typed).strip();
+        Instant end;
+        try {
+            end = text.matches("\\d{4}-.*")
+                    ? LocalTimes.parseWithDate(text, now).orElseThrow(IllegalArgumentException::new)
+                    : now.toInstant().plus(DurationText.parse(text));
+        } catch (IllegalArgumentException | ArithmeticException e) {
+            throw new TypeConversionException("'" + text + "' is neither a duration nor a date; " + FORMS);
+        } catch (DateTimeException e) {
+            throw new TypeConversionException("'" + text + "' does not name one time: " + e.getMessage());
+        }
+        if (!end.isAfter(now.toInstant()) || end.isAfter(LATEST)) {
+            throw new TypeConversionException("'" + text + "' must be in the future, before the year 10000; " + FORMS);
+        }
+        return end.truncatedTo(ChronoUnit.MILLIS);
+    }
+
+    /** {@return a new access token of a principal} */
+    String addToken(AccessAdmin access, String principal) throws InterruptedException {
+        return expires == null ? access.addToken(principal) : access.addToken(principal, expires);
+    }
+
+    Optional<Instant> end() {
+        return Optional.ofNullable(expires);
+    }
+
+    /** Adds the field {@code expires}, if there is an end date. */
+    static JsonObject put(JsonObject json, Optional<Instant> end) {
+        return end.map(it -> json.put("expires", it.toString())).orElse(json);
+    }
+}
