@@ -33,7 +33,7 @@ export function clients(root, { protocol, principal, contains, lock, by }) {
       gaps.map(it => h('p', { class: 'note warn' }, `The list is partial: node ${it.node} ${it.reason}.`)),
       all === 0 && empty('No connection matches.'),
       all > 0 && h('p', { class: 'path quiet' }, totals.map(it =>
-        `${PROTOCOLS[it.protocol] || it.protocol}: ${number(it.connections)} with ${number(it.requestsPerSecond)}\u00a0requests/s`).join(' · ')),
+        `${PROTOCOLS[it.protocol] || it.protocol}: ${number(it.connections)} with ${plural(it.requestsPerSecond, 'request')}/s`).join(' · ')),
       all > 0 && table('Clients', COLUMNS, connections.map(({ origin, ...it }) => h('tr', { 'data-key': `${it.node} ${it.id}` },
         h('td', { class: 'code' }, origin.address),
         h('td', null, PROTOCOLS[origin.protocol] || origin.protocol),

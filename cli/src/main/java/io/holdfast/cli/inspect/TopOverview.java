@@ -1,5 +1,6 @@
 package io.holdfast.cli.inspect;
 
+import io.holdfast.client.Origin;
 import io.holdfast.cli.cluster.ClusterCommand;
 import io.holdfast.cli.doctor.ClusterProblems;
 import io.holdfast.cli.output.Durations;
@@ -221,7 +222,7 @@ record TopOverview(
         String label = holder.ownerDescription().replaceFirst("^(Python|Node\\.js) process ", "");
         String name = InvisibleCharacters.escape(holder.origin()
                 .filter(it -> !List.of("grpc", "http").contains(it.protocol()) || (isRandom && label.isEmpty()))
-                .map(it -> it.address() + " " + it.protocol())
+                .map(Origin::address)
                 .orElse(isRandom && !label.isEmpty() ? label : holder.owner()));
         return lock.holderCount() == 1 ? name : name + " +" + (lock.holderCount() - 1);
     }

@@ -44,8 +44,8 @@ final class ClientList {
     /** A page is the id of the last connection of the previous one, and its node. */
     private static final Pattern PAGE = Pattern.compile("(\\d{1,18}@.{1,128})?");
 
-    /** The answers of members count in no account before they are merged (invariant I8). */
-    private static final int MAX_UNDER_WAY = 8;
+    /** Each list occupies a thread for reads, and counts in no account before it is complete (invariant I8). */
+private static final int MAX_UNDER_WAY = 8;
 
     private static final int LOCKS_PER_STEP = 500;
     private static final long MAX_COUNT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
@@ -83,14 +83,14 @@ final class ClientList {
         } catch (ApiException e) {
             return CompletableFuture.failedFuture(e);
         }
-        if (request.getNode().equals(nodeId)) {
-            return here(request);
-        }
         if (!underWay.tryAcquire()) {
             return CompletableFuture.failedFuture(ApiException.because(
                     ErrorReason.OVERLOADED, "too many lists of clients are being collected; try again later"));
         }
-        List<CompletableFuture<ListClientsResponse>> parts =
+        if (request.getNode().equals(nodeId)) {
+return here(request).whenComplete((response, failure) -> underWay.release());
+}
+List<CompletableFuture<ListClientsResponse>> parts =
                 members.stream().map(it -> ask(it, request)).toList();
         return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
                 .thenApply(done -> merge(
