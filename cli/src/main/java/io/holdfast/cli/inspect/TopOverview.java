@@ -1,6 +1,5 @@
 package io.holdfast.cli.inspect;
 
-import io.holdfast.client.Origin;
 import io.holdfast.cli.cluster.ClusterCommand;
 import io.holdfast.cli.doctor.ClusterProblems;
 import io.holdfast.cli.output.Durations;
@@ -14,6 +13,7 @@ import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LimitInfo;
 import io.holdfast.client.LockInfo;
+import io.holdfast.client.Origin;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.time.Duration;
 import java.time.Instant;

@@ -67,6 +67,27 @@ final class TopOverviewTest {
                 .contains(", 1 log entry per second");
     }
 
+    @Test
+    void a_python_holder_is_shown_by_its_host_instead_of_its_random_id() {
+        Duration ttl = Duration.ofMinutes(1);
+        Holder holder = new Holder(
+                "a",
+                "1IzKk+BzPdR0Yw5q3/8xTg==",
+                false,
+                "Python process batch-7 4242",
+                1,
+                1,
+                ttl,
+                ttl,
+                ttl,
+                Terms.PLAIN,
+                Optional.empty());
+        LockInfo lock = new LockInfo("a", "EXCLUSIVE", List.of(holder), 1, List.of(), 0, 0, 0, Duration.ZERO);
+
+        assertThat(overview(status(true), List.of(lock), 0).text(Optional.empty(), SMALL))
+                .contains("batch-7 4242");
+    }
+
     private static TopOverview overview(ClusterStatus status, List<LockInfo> locks, int second) {
         List<LimitInfo> limits =
                 List.of(new LimitInfo("locks", 100, 100, 100, OptionalInt.of(locks.size()), Optional.empty()));

@@ -289,6 +289,7 @@ class ZooKeeperClientsIT {
     @Test
     void the_monitoring_commands_answer() throws IOException {
         assertThat(ask(cluster.leader(), "ruok")).isEqualTo("imok");
+        assertThat(ask(cluster.leader(), "cons")).containsPattern(" /127.0.0.1:\\d+\\[1]\\(recved=");
         assertThat(ask(cluster.leader(), "envi")).contains("zookeeper.version=3.9.");
         await().atMost(MAX_WAIT).untilAsserted(() -> {
             assertThat(ask(cluster.leader(), "srvr")).contains("\nMode: leader\n");

@@ -45,7 +45,7 @@ final class ClientList {
     private static final Pattern PAGE = Pattern.compile("(\\d{1,18}@.{1,128})?");
 
     /** Each list occupies a thread for reads, and counts in no account before it is complete (invariant I8). */
-private static final int MAX_UNDER_WAY = 8;
+    private static final int MAX_UNDER_WAY = 8;
 
     private static final int LOCKS_PER_STEP = 500;
     private static final long MAX_COUNT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
@@ -88,9 +88,9 @@ private static final int MAX_UNDER_WAY = 8;
                     ErrorReason.OVERLOADED, "too many lists of clients are being collected; try again later"));
         }
         if (request.getNode().equals(nodeId)) {
-return here(request).whenComplete((response, failure) -> underWay.release());
-}
-List<CompletableFuture<ListClientsResponse>> parts =
+            return here(request).whenComplete((response, failure) -> underWay.release());
+        }
+        List<CompletableFuture<ListClientsResponse>> parts =
                 members.stream().map(it -> ask(it, request)).toList();
         return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
                 .thenApply(done -> merge(
