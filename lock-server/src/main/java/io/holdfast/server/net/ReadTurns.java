@@ -13,7 +13,7 @@ import java.time.Duration;
  * <p>Netty reads up to 1 MiB in a turn, which can be 10,000 requests. With hundreds of such connections, a renewal
  * would wait for many seconds. So if many connections are busy, their turns are short, and only some of them get a turn
  * in each pass. Bytes say little about work, so their turns also end when the pass has taken some time. A connection
- * that sends little is read in each pass.
+ * that sends little is read in each pass. One that was idle has saved bytes, so that a list of renewals needs one turn.
  */
 final class ReadTurns extends AdaptiveRecvByteBufAllocator {
     /** The busy connections share this many bytes in one pass of their thread over its sockets. */
@@ -27,6 +27,11 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
 
     /** After this time, the remaining busy connections of a pass wait for the next one. */
     static final long MAX_PASS_NANOS = Duration.ofMillis(10).toNanos();
+
+    /** A connection saves this much in two idle seconds. */
+    static final int MAX_SAVED_BYTES = 64 << 10;
+
+    private static final long NANOS_PER_SAVED_BYTE = Duration.ofSeconds(2).toNanos() / MAX_SAVED_BYTES;
 
     /** The default of Netty for sockets. */
     private static final int MAX_READS_PER_TURN = 16;
@@ -54,6 +59,9 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
 
         boolean isCut;
 
+        /** The time of the turns with saved bytes, which has the same limit. */
+        long savedNanos;
+
         private long lastPlanned;
         private int turnsOfLastPlanned;
 
@@ -74,6 +82,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
             number += isCut ? 0 : 1; // the connections that have missed their turn come first
             isCut = false;
             nanos = 0;
+            savedNanos = 0;
             busyBefore = busy;
             busy = 0;
             bytes = 0;
@@ -93,6 +102,12 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
             private boolean wasBusy;
             private long startNanos;
 
+            /** Whether the last turn has read all bytes. */
+            private boolean isIdle;
+
+            private int savedBytes;
+            private boolean usesSaved;
+
             @Override
             public void reset(ChannelConfig config) {
                 super.reset(config);
@@ -104,7 +119,13 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
                 }
                 turnBytes = hasTurn ? Math.max(MIN_TURN_BYTES, (PASS_BYTES - pass.bytes) / pass.crowd()) : 0;
                 readBytes = 0;
-                startNanos = System.nanoTime();
+                long now = System.nanoTime();
+                if (isIdle) {
+                    savedBytes = Math.clamp(savedBytes + (now - startNanos) / NANOS_PER_SAVED_BYTE, 0, MAX_SAVED_BYTES);
+                }
+                startNanos = now;
+                usesSaved = savedBytes > Math.max(turnBytes, MIN_TURN_BYTES) && pass.savedNanos < MAX_PASS_NANOS;
+                turnBytes = usesSaved ? savedBytes : turnBytes;
             }
 
             @Override
@@ -127,10 +148,14 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
             public void readComplete() {
                 super.readComplete();
                 sender.received(readBytes);
+                savedBytes = Math.max(0, savedBytes - readBytes);
+                isIdle = readBytes < turnBytes;
                 wasBusy = turnBytes == 0 || readBytes >= MIN_TURN_BYTES;
                 if (wasBusy) {
                     Pass pass = PASS.get();
-                    pass.nanos += turnBytes == 0 ? 0 : System.nanoTime() - startNanos;
+                    long took = turnBytes == 0 ? 0 : System.nanoTime() - startNanos;
+                    pass.nanos += took;
+                    pass.savedNanos += usesSaved ? took : 0;
                     nextPass = turnBytes == 0 ? nextPass : pass.planTurn();
                     pass.bytes += readBytes;
                     if (pass.busy++ == 0) {

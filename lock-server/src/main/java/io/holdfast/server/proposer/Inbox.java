@@ -206,7 +206,7 @@ final class Inbox {
         return all;
     }
 
-    private static boolean isRenewal(PendingOperation pending) {
+    static boolean isRenewal(PendingOperation pending) {
         return pending instanceof PendingOperation.Write write
                 && (write.command().plain() instanceof Command.RenewHold
                         || write.command().plain() instanceof Command.RenewSessions);

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Their cost is unknown before they run, so clients take turns: a client with many or expensive commands delays
  * another one by one command per turn. The commands of one client keep their order. Clients whose next command renews
- * or releases a lock have a line of their own, which gets every second turn.
+ * or releases a lock have a line of their own, which gets most turns: a program can renew hundreds of locks on one
+ * connection, and one command of another client can use the budget of an entry.
  */
 final class KeyspaceQueue implements OperationQueue {
     /** The fewest commands that an entry takes, however many were deferred before. */
@@ -30,16 +31,22 @@ final class KeyspaceQueue implements OperationQueue {
     /** Above this number of waiting commands, the next entry may not have room for all. */
     private static final int BACKLOG = 256;
 
+    /** The holders get this many turns for each one of the others, and one client as many in an entry. */
+    private static final int TURNS_OF_HOLDERS = MIN_WINDOW - 1;
+
     private static final class ClientCommands {
         final Deque<PendingOperation.Write> commands = new ArrayDeque<>(2);
         boolean isFirstExamined;
+
+        /** In the line of holders: how many of its next commands are known to renew or release a lock. */
+        int fromHolder;
     }
 
     private final SequencedMap<Object, ClientCommands> holders = new LinkedHashMap<>();
     private final SequencedMap<Object, ClientCommands> others = new LinkedHashMap<>();
     private int size;
     private long bytes;
-    private boolean isHoldersTurn;
+    private int turnsLeftForHolders;
     private boolean startsWithHolders;
 
     /** The most commands for the next entry. Keeps commands out of the log that would only be deferred again. */
@@ -84,12 +91,16 @@ final class KeyspaceQueue implements OperationQueue {
     void startEntry() {
         // An entry without a keyspace command is no turn. Otherwise one line could get only such entries.
         startsWithHolders ^= taken > 0;
-        isHoldersTurn = startsWithHolders;
+        turnsLeftForHolders = startsWithHolders ? TURNS_OF_HOLDERS : 0;
         taken = 0;
     }
 
+    private boolean isTurnOfHolders() {
+        return others.isEmpty() || (turnsLeftForHolders > 0 && !holders.isEmpty());
+    }
+
     private SequencedMap<Object, ClientCommands> line() {
-        return others.isEmpty() || (isHoldersTurn && !holders.isEmpty()) ? holders : others;
+        return isTurnOfHolders() ? holders : others;
     }
 
     @Override
@@ -102,14 +113,15 @@ final class KeyspaceQueue implements OperationQueue {
     /** Removes the command that {@link #peek} has returned. Its client goes to the end of the line. */
     @Override
     public PendingOperation.Write remove() {
+        boolean isHolder = isTurnOfHolders();
         Map.Entry<Object, ClientCommands> first = line().pollFirstEntry();
         ClientCommands client = first.getValue();
         PendingOperation.Write write = client.commands.remove();
         client.isFirstExamined = false;
         if (!client.commands.isEmpty()) {
-            others.putLast(first.getKey(), client);
+            (isHolder && --client.fromHolder > 0 ? holders : others).putLast(first.getKey(), client);
         }
-        isHoldersTurn = !isHoldersTurn;
+        turnsLeftForHolders = isHolder ? turnsLeftForHolders - 1 : TURNS_OF_HOLDERS;
         size--;
         bytes -= write.bytes();
         taken++;
@@ -160,7 +172,11 @@ final class KeyspaceQueue implements OperationQueue {
             ClientCommands client = next.getValue();
             if (!client.isFirstExamined) {
                 client.isFirstExamined = true;
-                if (isFromHolder.test(client.commands.element().command())) {
+                client.fromHolder = (int) client.commands.stream()
+                        .limit(TURNS_OF_HOLDERS)
+                        .takeWhile(it -> isFromHolder.test(it.command()))
+                        .count();
+                if (client.fromHolder > 0) {
                     holders.put(next.getKey(), client);
                     line.remove();
                 }

@@ -15,6 +15,9 @@ sealed interface PendingOperation {
         return 0;
     }
 
+    /** {@return what it shares with operations whose answers can have a similar size} */
+    Class<?> kind();
+
     /** Ends the operation without an answer. */
     void fail(NoAnswerException failure);
 
@@ -29,6 +32,11 @@ sealed interface PendingOperation {
      */
     record Write(Command command, int bytes, Duration block, Object client, CompletableFuture<Answer<Outcome>> answer)
             implements PendingOperation {
+        @Override
+        public Class<?> kind() {
+            return command.plain().getClass();
+        }
+
         /** {@return whether this is an acquire that can wait in the queue} */
         boolean canWait() {
             Command plain = command.plain();
@@ -51,6 +59,11 @@ sealed interface PendingOperation {
      */
     record Read<T>(Function<LockTable, T> query, boolean needsEntry, CompletableFuture<Answer<T>> answer)
             implements PendingOperation {
+        @Override
+        public Class<?> kind() {
+            return query.getClass();
+        }
+
         /**
          * Runs the query, while no entry is applied.
          *

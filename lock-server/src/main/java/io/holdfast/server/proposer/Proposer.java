@@ -61,6 +61,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private final LongSupplier nanoTime;
     private final LongSupplier wallTimeMillis;
     private final Executor answers;
+    private final AnswerTurns turns;
     private final WaitingAcquires waiting;
     private final Thread thread;
 
@@ -149,6 +150,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         this.wallTimeMillis = wallTimeMillis;
         this.lastProposalId = firstProposalId;
         this.answers = answers;
+        this.turns = new AnswerTurns(answers, nanoTime);
         this.waiting = new WaitingAcquires(timer, Runtime.getRuntime().maxMemory() / 8);
         this.inbox = new Inbox(config);
         this.thread = new Thread(this::run, "holdfast-proposer");
@@ -241,7 +243,11 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         lock.lock();
         try {
             refusal = refusal();
-            if (refusal == null && !inbox.offer(pending)) {
+            if (refusal == null && turns.isFull(pending.kind())) {
+                refusal = new NoAnswerException(
+                        Why.OVERLOADED,
+                        "queue full: " + AnswerTurns.MAX_WAITING + " answers to such requests wait; try again later");
+            } else if (refusal == null && !inbox.offer(pending)) {
                 refusal = new NoAnswerException(
                         Why.OVERLOADED,
                         "queue full: " + config.maxQueuedCommands() + " commands or " + (Inbox.MAX_BYTES >> 20)
@@ -447,7 +453,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         List<Runnable> deliveries = new ArrayList<>();
         if (barrier != null && !barrier.isOverdue) {
             for (PendingOperation read : barrier.batch) {
-                deliveries.add(answerOrPostpone((PendingOperation.Read<?>) read, table, barrier.readNanos));
+                deliveries.add(
+                        inTurn(read, answerOrPostpone((PendingOperation.Read<?>) read, table, barrier.readNanos)));
             }
         }
         return deliveries;
@@ -455,8 +462,18 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     private void deliver(List<Runnable> deliveries) {
         if (!deliveries.isEmpty()) {
-            answers.execute(() -> deliveries.forEach(Runnable::run));
+            answers.execute(() -> {
+                turns.startSlice();
+                deliveries.forEach(Runnable::run);
+            });
         }
+    }
+
+    /** Renewals have small answers. Replies of keyspaces keep the order of the log, and the entry's budget limits them. */
+    private Runnable inTurn(PendingOperation pending, Runnable delivery) {
+        return pending.kind() == Command.OnKeyspace.class || Inbox.isRenewal(pending)
+                ? delivery
+                : () -> turns.deliver(pending.kind(), delivery);
     }
 
     /** Fails the operations of an entry or barrier, unless it has ended already. */
@@ -648,13 +665,13 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         Iterator<Outcome> outcomes = applied.outcomes().iterator();
         for (PendingOperation pending : batch) {
             switch (pending) {
-                case PendingOperation.Read<?> read -> deliveries.add(answerOrPostpone(read, table, 0));
+                case PendingOperation.Read<?> read -> deliveries.add(inTurn(read, answerOrPostpone(read, table, 0)));
                 case PendingOperation.Write write -> {
                     Answer<Outcome> answer = new Answer<>(outcomes.next(), table.appliedIndex(), table.clockNanos());
                     if (answer.value() instanceof Outcome.Queued && write.canWait()) {
                         waiting.add(write, answer, deliveries);
                     } else if (!(answer.value() instanceof Outcome.Deferred)) {
-                        deliveries.add(() -> write.answer().complete(answer));
+                        deliveries.add(inTurn(write, () -> write.answer().complete(answer)));
                     }
                 }
             }

@@ -81,6 +81,10 @@ public final class PeerForwarder implements AutoCloseable {
     private final Duration timeout;
     private final int maxCallsPerConnection;
     private final EventLoopGroup ioThreads;
+
+    /** Serves the streams and the node's own renewals, which must not wait for floods of calls or large responses. */
+    private final EventLoop streamThread;
+
     private final DoorSecurity security;
     private final String nodeId;
     private final Cluster cluster;
@@ -106,6 +110,7 @@ public final class PeerForwarder implements AutoCloseable {
         this.maxCallsPerConnection = maxCallsPerConnection;
         this.timeout = timeout;
         this.ioThreads = ioThreads;
+        this.streamThread = ioThreads.next();
         this.security = security;
         this.nodeId = nodeId;
         this.cluster = cluster;
@@ -313,8 +318,14 @@ public final class PeerForwarder implements AutoCloseable {
         return peers.computeIfAbsent(
                 member.endpoint(),
                 endpoint -> new Peer(
-                        ioThreads,
+                        streamThread,
+                        this::otherThread,
                         threads -> new ForwardConnections(endpoint, threads, security, maxCallsPerConnection)));
+    }
+
+    private synchronized EventLoop otherThread() {
+        EventLoop next = ioThreads.next();
+        return next.equals(streamThread) ? ioThreads.next() : next;
     }
 
     @Override
@@ -343,6 +354,7 @@ public final class PeerForwarder implements AutoCloseable {
 
         private final EventLoop streamThread;
         private final ForwardConnections ofStream;
+        private final ForwardConnections ofOwnRequests;
 
         // This object's lock guards the fields below.
         private final Map<String, ForwardConnections> byKind = new HashMap<>();
@@ -352,11 +364,12 @@ public final class PeerForwarder implements AutoCloseable {
         private Object streamHeaders = "";
         private long streamOpenedNanos = System.nanoTime() - REOPEN_NANOS;
 
-        Peer(EventLoopGroup threads, Function<EventLoopGroup, ForwardConnections> open) {
-            this.open = () -> open.apply(threads);
-            this.connections = open.apply(threads);
-            this.streamThread = threads.next();
+        Peer(EventLoop streamThread, Supplier<EventLoop> others, Function<EventLoop, ForwardConnections> open) {
+            this.open = () -> open.apply(others.get());
+            this.connections = open.apply(others.get());
+            this.streamThread = streamThread;
             this.ofStream = open.apply(streamThread);
+            this.ofOwnRequests = open.apply(streamThread);
         }
 
         /** {@return the stream with these headers; null if there is none now. A new one is then being opened} */
@@ -392,6 +405,9 @@ public final class PeerForwarder implements AutoCloseable {
 
         /** A connection sends its calls in their order, so a renewal must not share it with a flood (invariant I8). */
         ForwardConnections connectionsFor(String kind) {
+            if (kind.equals(OWN_REQUEST.name())) {
+                return ofOwnRequests;
+            }
             if (!connections.isBusy()) {
                 return connections;
             }
@@ -402,7 +418,7 @@ public final class PeerForwarder implements AutoCloseable {
 
         synchronized List<ManagedChannel> shutDown() {
             isShutDown = true;
-            return Stream.concat(Stream.of(connections, ofStream), byKind.values().stream())
+            return Stream.concat(Stream.of(connections, ofStream, ofOwnRequests), byKind.values().stream())
                     .flatMap(it -> it.shutDown().stream())
                     .toList();
         }

@@ -106,7 +106,27 @@ class ReadTurnsTest {
         assertThat(passes.subList(2, 5)).allMatch(it -> it.size() == 1);
     }
 
+    @Test
+    void a_connection_that_was_idle_sends_a_long_request_in_one_turn() throws Exception {
+        connect();
+        sockets.getLast().getOutputStream().write(1);
+        await().atMost(TIMEOUT).until(() -> received.get() == 1);
+        received.set(0);
+        Thread.sleep(Duration.ofMillis(700)); // a longer pause only saves more
+
+        send();
+
+        assertThat(passes.stream().filter(it -> it.containsAll(passes.getFirst())))
+                .as("the passes that have read it")
+                .hasSize(2);
+    }
+
     private void sendAtOnce() throws IOException {
+        connect();
+        send();
+    }
+
+    private void connect() throws IOException {
         ClientLimits limits = new ClientLimits(Optional.empty(), Optional.empty(), System::nanoTime);
         Channel server = new ServerBootstrap()
                 .group(thread)
@@ -120,7 +140,9 @@ class ReadTurnsTest {
             sockets.add(new Socket(InetAddress.getLoopbackAddress(), port));
         }
         await().atMost(TIMEOUT).until(() -> connected.get() == CONNECTIONS);
+    }
 
+    private void send() {
         // On the thread of the server, so that it finds all bytes at once.
         thread.submit(() -> {
                     for (Socket socket : sockets) {

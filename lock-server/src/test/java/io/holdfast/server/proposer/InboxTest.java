@@ -128,6 +128,29 @@ class InboxTest {
     }
 
     @Test
+    void a_connection_renews_many_locks_for_each_expensive_command_of_another_one() {
+        Command renewal = new Command.OnKeyspace("redis", new Bytes("renew"));
+        offer(ON_KEYSPACE, 1, 20);
+        for (int i = 0; i < 40; i++) {
+            inbox.offer(new PendingOperation.Write(renewal, 1, Duration.ZERO, "holder", new CompletableFuture<>()));
+        }
+
+        int renewals = 0;
+        for (int entry = 0; entry < 6; entry++) {
+            // The expensive command uses the budget of its entry, so the commands behind it are deferred.
+            List<PendingOperation.Write> batch = inbox.takeBatch().stream()
+                    .map(PendingOperation.Write.class::cast)
+                    .toList();
+            int before = (int)
+                    batch.stream().takeWhile(it -> it.command().equals(renewal)).count();
+            renewals += before;
+            var unused = inbox.entryApplied(batch.stream().skip(before + 1L).toList(), renewal::equals);
+        }
+
+        assertThat(renewals).isGreaterThanOrEqualTo(30);
+    }
+
+    @Test
     void renewals_leave_a_quarter_of_an_entry_to_other_commands_and_use_what_remains() {
         offer(HELD, 10, MAX_QUEUED);
         offer(OTHER, 10, 5);
