@@ -91,6 +91,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     /** Each connection has room for a renewal, whatever the others send (invariant I8). */
     private static final int ALWAYS_HELD_BYTES = 4 << 10;
 
+    /** A connection that has had a successful answer can use a reserve for a request of this size. */
+    private static final int MAX_BYTES_IN_RESERVE = 128 << 10;
+
     /** How long a request can wait for a lock or for events after the client has closed its sending side. */
     private static final int HALF_CLOSED_MILLIS = 500;
 
@@ -129,6 +132,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     /** Whether another thread has a request body. The body counts as held until then, even if the client has gone. */
     private boolean isParsing;
+
+    private boolean hasSucceeded;
 
     /** Size of the requests that have arrived and are not answered yet. */
     private int heldBytes;
@@ -174,7 +179,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     private void hold(int bytes) {
         heldBytes += bytes;
-        if (site.heldBytes().addAndGet(bytes) > site.maxHeldBytes() && heldBytes > ALWAYS_HELD_BYTES) {
+        // A client that abandons its requests must not keep out the lists of renewals of others (invariant I8).
+        long reserve = hasSucceeded && heldBytes <= MAX_BYTES_IN_RESERVE ? site.maxHeldBytes() / 4 : 0;
+        if (site.heldBytes().addAndGet(bytes) > site.maxHeldBytes() + reserve && heldBytes > ALWAYS_HELD_BYTES) {
             refuseAndClose(new ProblemDetails(
                     HttpResponseStatus.SERVICE_UNAVAILABLE,
                     ErrorReason.OVERLOADED.name(),
@@ -586,6 +593,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     /** Sends a complete response, and continues with the next request. */
     void respond(HttpResponse response) {
+        hasSucceeded |= response.status().equals(HttpResponseStatus.OK);
         client().writeAndFlush(response);
         finished();
     }

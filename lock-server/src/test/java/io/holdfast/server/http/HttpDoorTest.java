@@ -253,6 +253,14 @@ class HttpDoorTest {
             return answered > 0;
         });
         assertThat(get("/livez")).as("a small request, such as a renewal").startsWith("HTTP/1.1 200 ");
+        try (Socket known = connect()) {
+            write(known, change("/v1/lock/release", RELEASE));
+            assertThat(readThrough(known, "}\n")).startsWith("HTTP/1.1 200 ");
+            write(known, largeRelease(RELEASE));
+            assertThat(readThrough(known, "}\n"))
+                    .as("a large request of a known client")
+                    .startsWith("HTTP/1.1 200 ");
+        }
 
         int refused = 0;
         for (Socket sender : senders) {
