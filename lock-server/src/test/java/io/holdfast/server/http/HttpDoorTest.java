@@ -254,7 +254,7 @@ class HttpDoorTest {
         });
         assertThat(get("/livez")).as("a small request, such as a renewal").startsWith("HTTP/1.1 200 ");
         try (Socket known = connect()) {
-            write(known, change("/v1/lock/release", RELEASE));
+            write(known, change("lock/release", RELEASE));
             assertThat(readThrough(known, "}\n")).startsWith("HTTP/1.1 200 ");
             write(known, largeRelease(RELEASE));
             assertThat(readThrough(known, "}\n"))
