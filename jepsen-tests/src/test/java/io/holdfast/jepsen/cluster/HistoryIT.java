@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Clients compete for locks while nodes are killed and frozen. Then the recorded history is checked. */
 @Tag("faults")
+@Tag("nightly") // FaultRunIT checks such histories in each run
 @OnSharedCluster
 @Order(1) // it takes longest
 class HistoryIT {

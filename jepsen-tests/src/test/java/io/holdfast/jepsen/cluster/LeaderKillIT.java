@@ -63,6 +63,7 @@ class LeaderKillIT {
 
     @Test
     @Tag("faults")
+    @Tag("nightly") // it depends on the speed of the machine
     void service_is_back_soon_after_the_leader_was_killed(RealCluster cluster) {
         Figures gaps = Scenarios.failover(cluster, Rounds.orElse(1));
         System.out.println(gaps);

@@ -9,8 +9,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Many watchers, a few of which read nothing. The test is small enough for every build. */
+/** Many watchers, a few of which read nothing. */
 @Tag("faults")
+@Tag("nightly") // WatchEndpointTest has slow watchers in each run
 class WatchCrowdIT {
     private static final String SMALL_BUFFER = "watch:\n  buffer-events: 1500\n";
 
