@@ -129,6 +129,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
                 respond(HttpConnection.response(error.get()));
                 return;
             }
+            connection.succeeded();
             Message message = response.orElseThrow();
             if (message.getSerializedSize() <= MessageJson.MAX_QUICK_BYTES) {
                 respond(response(message));

@@ -177,6 +177,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         startTimeout();
     }
 
+    /** Reports that the API has executed a request. Unlike a status page, that can need credentials. */
+    void succeeded() {
+        hasSucceeded = true;
+    }
+
     private void hold(int bytes) {
         heldBytes += bytes;
         // A client that abandons its requests must not keep out the lists of renewals of others (invariant I8).
@@ -593,7 +598,6 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     /** Sends a complete response, and continues with the next request. */
     void respond(HttpResponse response) {
-        hasSucceeded |= response.status().equals(HttpResponseStatus.OK);
         client().writeAndFlush(response);
         finished();
     }

@@ -453,8 +453,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         List<Runnable> deliveries = new ArrayList<>();
         if (barrier != null && !barrier.isOverdue) {
             for (PendingOperation read : barrier.batch) {
-                deliveries.add(
-                        inTurn(read, answerOrPostpone((PendingOperation.Read<?>) read, table, barrier.readNanos)));
+                deliveries.add(answerOrPostpone((PendingOperation.Read<?>) read, table, barrier.readNanos));
             }
         }
         return deliveries;
@@ -665,7 +664,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         Iterator<Outcome> outcomes = applied.outcomes().iterator();
         for (PendingOperation pending : batch) {
             switch (pending) {
-                case PendingOperation.Read<?> read -> deliveries.add(inTurn(read, answerOrPostpone(read, table, 0)));
+                case PendingOperation.Read<?> read -> deliveries.add(answerOrPostpone(read, table, 0));
                 case PendingOperation.Write write -> {
                     Answer<Outcome> answer = new Answer<>(outcomes.next(), table.appliedIndex(), table.clockNanos());
                     if (answer.value() instanceof Outcome.Queued && write.canWait()) {
@@ -690,10 +689,10 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         Runnable delivery = read.answerFrom(table, leaseTimeNanos);
         long took = nanoTime.getAsLong() - start;
         undeliveredReadNanos.addAndGet(took);
-        return () -> {
+        return inTurn(read, () -> {
             undeliveredReadNanos.addAndGet(-took);
             delivery.run();
-        };
+        });
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.holdfast.client.spi.Endpoints;
+import io.holdfast.v1.Origin;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -25,7 +26,7 @@ import java.util.function.UnaryOperator;
  */
 public record Namespace(String name) {
     /** The fields that contain names of locks, in all messages of the protocol. */
-    static final Set<String> NAMES = Set.of("name", "names", "after", "waits", "others");
+    static final Set<String> NAMES = Set.of("name", "names", "lock", "after", "waits", "others");
 
     /** The field that contains the start of such names. If it is empty, the request is about the whole namespace. */
     static final String PREFIX = "prefix";
@@ -120,7 +121,8 @@ public record Namespace(String name) {
                 result.setField(field, change.apply((String) message.getField(field)));
             } else if (field.getJavaType() == JavaType.STRING && NAMES.contains(field.getName())) {
                 rewrite(message, result, field, it -> it.equals("") ? it : change.apply((String) it));
-            } else if (field.getJavaType() == JavaType.MESSAGE) {
+            } else if (field.getJavaType() == JavaType.MESSAGE
+                    && !field.getMessageType().equals(Origin.getDescriptor())) { // its name is that of a client
                 rewrite(message, result, field, it -> rewrite((Message) it, change, isRequest));
             }
         }

@@ -16,6 +16,8 @@ import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.HoldfastProto;
 import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.ListWaitsResponse;
+import io.holdfast.v1.OpenConnection;
+import io.holdfast.v1.Origin;
 import io.holdfast.v1.Want;
 import io.holdfast.v1.WatchRequest;
 import java.util.List;
@@ -28,10 +30,12 @@ import org.junit.jupiter.api.Test;
 class NamespaceTest {
     /** All other text fields of the protocol. None of them contains the name of a lock. */
     private static final Set<String> OTHER_TEXTS = Set.of(
+            "address",
             "blocker_label",
             "by",
             "cluster",
             "cluster_id",
+            "contains",
             "data_folder",
             "digest",
             "endpoint",
@@ -49,6 +53,11 @@ class NamespaceTest {
             "owner_before_label",
             "owner_id",
             "owner_label",
+            "next_page",
+            "node",
+            "page",
+            "principal",
+            "protocol",
             "raft_address",
             "reason",
             "to_label",
@@ -104,6 +113,15 @@ class NamespaceTest {
         assertThat(shop.removeFrom(waits.build()).getEdgesList())
                 .extracting(it -> it.getName())
                 .containsExactly("a", "shopping/a");
+    }
+
+    @Test
+    void the_name_of_a_client_is_no_name_of_a_lock() {
+        OpenConnection connection = OpenConnection.newBuilder()
+                .setOrigin(Origin.newBuilder().setName("shop/1.0"))
+                .build();
+
+        assertThat(new Namespace("shop").removeFrom(connection)).isEqualTo(connection);
     }
 
     @Test
