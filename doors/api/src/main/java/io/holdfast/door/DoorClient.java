@@ -95,6 +95,8 @@ public interface DoorClient {
     /**
      * {@return the open connections of this port at this node, at most 1,000} Empty unless the caller can read all
      * locks, as for {@code holdfast clients}.
+     *
+     * @throws java.util.concurrent.RejectedExecutionException if the port has listed them too often in this second
      */
     default Optional<List<ListedClient>> listClients() {
         return Optional.empty();

@@ -30,7 +30,7 @@ final class ClientKeys {
 
     private static Optional<String> ofProcess(ClientOrigin origin, String name) {
         return PROCESS.matcher(name).matches()
-                ? Optional.of("process " + origin.host() + " " + name)
+                ? Optional.of("process " + origin.host() + " " + origin.principal() + " " + name)
                 : Optional.empty();
     }
 

@@ -14,6 +14,7 @@ import io.holdfast.server.access.Caller;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.net.ClientRegistry;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.ErrorReason;
 import java.net.InetSocketAddress;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -210,17 +212,19 @@ final class DoorConnection implements DoorClient {
 
     @Override
     public Optional<List<ListedClient>> listClients() {
-        return credentials
-                .get()
-                .filter(it -> it.can(Permission.READ, ""))
-                .map(it -> access.limits()
-                        .registry()
-                        .of(ClientLimits.Port.of(endpoint.door()))
-                        .clients()
-                        .limit(MAX_LISTED)
-                        .map(ClientEntry::listed)
-                        .sorted(Comparator.comparingLong(ListedClient::id))
-                        .toList());
+        if (credentials.get().filter(it -> it.can(Permission.READ, "")).isEmpty()) {
+            return Optional.empty();
+        }
+        ClientRegistry.Traffic port = access.limits().registry().of(ClientLimits.Port.of(endpoint.door()));
+        if (!port.admitList(endpoint.nanoTime())) {
+            throw new RejectedExecutionException("this port lists its connections at most "
+                    + ClientRegistry.MAX_LISTS_PER_SECOND + " times a second; try again later");
+        }
+        return Optional.of(port.clients()
+                .limit(MAX_LISTED)
+                .map(ClientEntry::listed)
+                .sorted(Comparator.comparingLong(ListedClient::id))
+                .toList());
     }
 
     @Override

@@ -15,6 +15,9 @@ import java.util.stream.Stream;
 public final class ClientRegistry {
     private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** A short command of a port lists its connections, which can take milliseconds on the port's thread. */
+    public static final int MAX_LISTS_PER_SECOND = 20;
+
     private final Map<ClientLimits.Port, Traffic> ports = new ConcurrentHashMap<>();
     private final AtomicLong lastId = new AtomicLong();
 
@@ -29,6 +32,10 @@ public final class ClientRegistry {
         volatile LongConsumer latency = nanos -> {};
         private final Set<ClientEntry> open = ConcurrentHashMap.newKeySet();
 
+        // This object's lock guards the two.
+        private long secondOfLists;
+        private int lists;
+
         private Traffic(ClientLimits.Port port) {
             protocol = port.protocol();
         }
@@ -36,6 +43,14 @@ public final class ClientRegistry {
         /** {@return the open connections, without those of other nodes} */
         public Stream<ClientEntry> clients() {
             return open.stream().filter(it -> !it.isNode());
+        }
+
+        /** Counts a list of the connections, and returns whether it is within the limit (invariant I8). */
+        public synchronized boolean admitList(long nowNanos) {
+            long second = TimeUnit.NANOSECONDS.toSeconds(nowNanos);
+            lists = second == secondOfLists ? Math.min(lists, MAX_LISTS_PER_SECOND) + 1 : 1;
+            secondOfLists = second;
+            return lists <= MAX_LISTS_PER_SECOND;
         }
 
         public long requests() {

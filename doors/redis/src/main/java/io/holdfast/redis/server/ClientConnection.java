@@ -7,6 +7,7 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.door.ConnectionLimits;
+import io.holdfast.door.ListedClient;
 import io.holdfast.redis.keyspace.BlockingCommands;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.RedisCommand;
@@ -28,6 +29,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -649,8 +651,13 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
             throw new CommandException("ERR syntax error");
         }
         StringBuilder lines = new StringBuilder();
-        commands.listClients()
-                .orElseThrow(() -> new CommandException("NOPERM CLIENT LIST needs the permission read for all locks"))
+        Optional<List<ListedClient>> clients;
+        try {
+            clients = commands.listClients();
+        } catch (RejectedExecutionException e) {
+            return new RedisReply.ErrorReply("ERR " + e.getMessage());
+        }
+        clients.orElseThrow(() -> new CommandException("NOPERM CLIENT LIST needs the permission read for all locks"))
                 .forEach(it ->
                         lines.append("id=" + it.id() + " addr=" + it.origin().address() + " name="
                                 + word(it.origin().name()) + " age=" + it.ageMillis() / 1_000 + " user="

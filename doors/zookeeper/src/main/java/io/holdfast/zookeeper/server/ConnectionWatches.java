@@ -171,7 +171,7 @@ final class ConnectionWatches {
     }
 
     void send(String notification) {
-        output.send(notification);
+        output.sendNotification(notification);
     }
 
     void send(FrameSelection notifications, SharedBytes all) {

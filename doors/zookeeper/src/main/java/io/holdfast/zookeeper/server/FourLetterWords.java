@@ -3,8 +3,11 @@ package io.holdfast.zookeeper.server;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
 import io.holdfast.door.DoorContext;
+import io.holdfast.door.ListedClient;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Collectors;
 
 /** Answers ZooKeeper's monitoring commands. They need no credentials, so all but {@code cons} show only numbers. */
@@ -30,8 +33,13 @@ final class FourLetterWords {
     /** Answers {@code cons}, without the ids of sessions. */
     static String connections(DoorClient client) {
         long now = System.currentTimeMillis();
-        return client.listClients()
-                .map(all -> all.stream()
+        Optional<List<ListedClient>> clients;
+        try {
+            clients = client.listClients();
+        } catch (RejectedExecutionException e) {
+            return e.getMessage() + "\n";
+        }
+        return clients.map(all -> all.stream()
                         .map(it -> " /" + it.origin().address() + "[1](recved=" + it.requests() + ",est="
                                 + (now - it.ageMillis()) + ",user="
                                 + it.origin().principal() + ")\n")

@@ -17,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -41,6 +42,9 @@ final class FrameOutput {
     /** Whether the last chunk has left frames behind. Only the thread of the connection uses it. */
     private boolean hasBacklog;
 
+    /** Only the thread of the connection uses it. */
+    private BooleanSupplier mayWatch = () -> true;
+
     // This object's lock guards the fields below.
     private final Deque<Counted<FrameSelection>> frames = new ArrayDeque<>();
 
@@ -49,6 +53,7 @@ final class FrameOutput {
 
     private int sentBytes;
 
+    private boolean hasNotifications;
     private boolean isFlushScheduled;
     private boolean hasTurn;
     private boolean isEnded;
@@ -61,6 +66,11 @@ final class FrameOutput {
         this.limits = limits;
         this.nanoTime = nanoTime;
         this.renewedNanos = nanoTime.getAsLong();
+    }
+
+    /** Sets the check before notifications leave. No request precedes them, and permissions can end (invariant I9). */
+    void checkNotifications(BooleanSupplier isAllowed) {
+        mayWatch = isAllowed;
     }
 
     /** Sets the timeout, once the connection has a session. */
@@ -122,28 +132,41 @@ final class FrameOutput {
     }
 
     void send(String frame) {
-        if (add(limits.buffers().hold(FrameSelection.of(frame), FrameSelection.OVERHEAD_BYTES + frame.length()))) {
+        send(frame, false);
+    }
+
+    void sendNotification(String frame) {
+        send(frame, true);
+    }
+
+    private void send(String frame, boolean isNotification) {
+        long bytes = (long) FrameSelection.OVERHEAD_BYTES + frame.length();
+        if (add(limits.buffers().hold(FrameSelection.of(frame), bytes), isNotification)) {
             flushLater();
         }
     }
 
-    /** Sends frames that other connections send too. */
+    /** Sends notifications that other connections send too. */
     void send(FrameSelection selection, SharedBytes all) {
-        if (add(limits.buffers()
-                .hold(
-                        selection,
-                        FrameSelection.OVERHEAD_BYTES + selection.selected().size() / Byte.SIZE,
-                        all))) {
+        if (add(
+                limits.buffers()
+                        .hold(
+                                selection,
+                                FrameSelection.OVERHEAD_BYTES
+                                        + selection.selected().size() / Byte.SIZE,
+                                all),
+                true)) {
             flushInTurns();
         }
     }
 
     /** {@return whether the frames will be sent} */
-    private synchronized boolean add(Counted<FrameSelection> counted) {
+    private synchronized boolean add(Counted<FrameSelection> counted, boolean isNotification) {
         if (isEnded || counted.get().isEmpty()) {
             counted.free();
             return false;
         }
+        hasNotifications |= isNotification;
         return frames.add(counted);
     }
 
@@ -238,8 +261,14 @@ final class FrameOutput {
         boolean hasMore;
         boolean isLast;
         synchronized (this) {
+            if (hasNotifications && !mayWatch.getAsBoolean()) {
+                isEnded = true;
+                frames.forEach(Counted::free);
+                frames.clear();
+            }
             boolean isHeldBack = isHeldBack();
             hasMore = !isHeldBack && takeChunk(bytes);
+            hasNotifications &= !frames.isEmpty();
             isLast = isEnded && !hasMore;
         }
         long counted = bytes.readableBytes();

@@ -207,6 +207,7 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         output.setTimeout(timeoutNanos);
         output.send(request.reply(result).toString());
         requests = new SessionRequests(door, client, output, request, number, this::readFrames);
+        output.checkNotifications(requests::hasPermissions);
         closeIfSilentFor(timeoutNanos);
         readFrames();
     }

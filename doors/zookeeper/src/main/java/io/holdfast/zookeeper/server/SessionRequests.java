@@ -260,9 +260,14 @@ final class SessionRequests {
         }
     }
 
+    /** {@return whether the credentials of the client are valid, and it may still read what it watches} */
+    boolean hasPermissions() {
+        return currentSender() != null;
+    }
+
     /** Renews the session without a ping, if the client still has its permissions. */
     void keepSession() {
-        if (currentSender() != null) {
+        if (hasPermissions()) {
             renew();
         }
     }

@@ -301,6 +301,23 @@ class KeeperPermissionsTest {
     }
 
     @Test
+    void a_client_that_sends_nothing_gets_no_notification_after_its_permission_has_ended() {
+        WireClient removed = holder();
+        WireClient narrowed = as("mail");
+        removed.call(OpCode.addWatch, new AddWatchRequest("/orders", 1));
+        narrowed.watch("/orders/2");
+        node.principals.remove("shop-token");
+        allow("mail", "stock/");
+
+        as("ops").create("/orders/2", PERSISTENT);
+
+        for (WireClient client : List.of(removed, narrowed)) {
+            assertThat(client.takeEvents()).isEmpty();
+            assertThat(client.isOpen()).isFalse();
+        }
+    }
+
+    @Test
     void watches_from_before_the_first_access_token_do_not_pass_to_a_principal() {
         node.principals.clear();
         WireClient early = WireClient.of(node);
