@@ -281,7 +281,7 @@ public final class AccessKeyspace implements HostedKeyspace {
         if (isUseless()) {
             isRequired = before;
             return "NO_ADMINISTRATOR first create a principal that has the permission admin for all locks, and an access"
-                    + " token that does not expire";
+                    + " token" + withoutEndDate();
         }
         return "";
     }
@@ -334,9 +334,14 @@ public final class AccessKeyspace implements HostedKeyspace {
         return bytes;
     }
 
-    private static String lastAdministrator() {
-        return "NO_ADMINISTRATOR this is the last access token with the permission admin for all locks that does not"
-                + " expire";
+    private String lastAdministrator() {
+        return "NO_ADMINISTRATOR this is the last access token with the permission admin for all locks"
+                + withoutEndDate();
+    }
+
+    /** Below feature level 9, replies must be those of older nodes. */
+    private String withoutEndDate() {
+        return locks.featureLevel() < FeatureLevel.CLOSED_GATES ? "" : " that does not expire";
     }
 
     /** {@return whether requests need a principal, but no principal could change that, now or after an expiry} */
