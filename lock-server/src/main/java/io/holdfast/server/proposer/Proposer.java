@@ -468,7 +468,9 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         }
     }
 
-    /** Renewals have small answers. Replies of keyspaces keep the order of the log, and the entry's budget limits them. */
+    /**
+     * Renewals have small answers. Replies of keyspaces keep the order of the log, and the entry's budget limits them.
+     */
     private Runnable inTurn(PendingOperation pending, Runnable delivery) {
         return pending.kind() == Command.OnKeyspace.class || Inbox.isRenewal(pending)
                 ? delivery
