@@ -46,11 +46,8 @@ final class SessionRequests {
     /** A write behind this many requests without a reply shows that many threads share the connection. */
     private static final int PIPELINE = 4;
 
-    /**
-     * So many of its next reads are commands although they need not be. They share the entries of the writes, which
-     * need not wait for them. The number is small, because the waiters of one lock also start with such a burst.
-     */
-    private static final int READS_IN_PIPELINE = 4;
+    /** So many of its next reads are commands. They share the entries of the writes, which need not wait for them. */
+    private static final int READS_IN_PIPELINE = 64;
 
     private static final int PING_XID = -2;
     private static final int MAX_AUDITED_CHARS = 256;
@@ -304,11 +301,10 @@ final class SessionRequests {
 
     private void submit(int xid, KeeperRequest request, String stored, Sender from, int frameBytes) {
         boolean isRead = request instanceof KeeperRequest.Read;
-        boolean isInLog = !isRead || !canReadOutsideLog(from);
-        if (!isInLog && readsInLog > 0) {
-            readsInLog--;
-            isInLog = true;
-        } else if (!isRead && submitted - answered.get() >= PIPELINE) {
+        boolean isInLog = !isRead || readsInLog > 0 || !canReadOutsideLog(from);
+        if (isRead) {
+            readsInLog = Math.max(0, readsInLog - 1);
+        } else if (submitted - answered.get() >= PIPELINE) {
             readsInLog = READS_IN_PIPELINE;
         }
         // The bytes exist as a frame, as a request and as a command.

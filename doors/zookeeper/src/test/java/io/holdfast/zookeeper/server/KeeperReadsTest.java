@@ -79,7 +79,7 @@ class KeeperReadsTest {
             assertThat(client.exists("/a/4")).isTrue();
         }
 
-        assertThat(node.commands - before).isEqualTo(4);
+        assertThat(node.commands - before).isEqualTo(64);
     }
 
     @Test
