@@ -50,7 +50,7 @@ public final class Signatures {
         if (!breaks.isEmpty()) {
             System.err.println("The public API is not compatible with the releases in " + arguments[1] + ":");
             breaks.forEach(change -> System.err.println("  " + change));
-            System.err.println("Keep the old signature, deprecated if necessary. See docs/releasing.md.");
+            System.err.println("Keep the old signature, deprecated if necessary. See docs/contributors/releasing.md.");
             System.exit(1);
         }
     }

@@ -136,7 +136,8 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <!-- The jar of Picocli contains Java 5 class files, which the JVM cannot archive and verifies slowly
-               (docs/decisions/0002-quick-commands.md). So this module compiles its source, and the launcher omits its jar. -->
+               (docs/contributors/decisions/0002-quick-commands.md). So this module compiles its source, and the
+               launcher omits its jar. -->
           <execution>
             <id>picocli-source</id>
             <phase>generate-sources</phase>

@@ -47,20 +47,22 @@ bind:
   # For replication.
   # Default: this member's raft. Allowed: host:port, with a port of 1 to 65535.
   raft: 127.0.0.1:7411
-  # /metrics for Prometheus and /health for load balancers, over HTTP without authentication. See docs/metrics.md.
+  # /metrics for Prometheus and /health for load balancers, over HTTP without authentication. See
+  # docs/operators/metrics.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
   metrics: nowhere
-  # For programs that use Redis for locks. Has the same encryption as the client port. See docs/redis.md.
+  # For programs that use Redis for locks. Has the same encryption as the client port. See docs/developers/redis.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
   redis: nowhere
-  # For programs that use etcd for locks. Has the same encryption as the client port. See docs/etcd.md.
+  # For programs that use etcd for locks. Has the same encryption as the client port. See docs/developers/etcd.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
   etcd: nowhere
-  # For programs that use ZooKeeper for locks. Has the same encryption as the client port. See docs/zookeeper.md.
+  # For programs that use ZooKeeper for locks. Has the same encryption as the client port. See
+  # docs/developers/zookeeper.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
   zookeeper: nowhere
   # The console for browsers, the HTTP API, and metrics and health over HTTP. Has the same encryption and permissions as
-  # the client port. See docs/http.md.
+  # the client port. See docs/developers/http.md.
   # Default: nowhere. Allowed: host:port, with a port of 1 to 65535, or nowhere.
   http: nowhere
 
@@ -199,7 +201,7 @@ tls:
   # TLS on the raft port. required: each connection must show the certificate of a member, which tls.ca has signed.
   # insecure: no TLS; only if a firewall or a private network lets nobody but the members reach the port. optional:
   # accepts connections with and without TLS; use it only on a loopback address, or while a running cluster changes to
-  # TLS (docs/security.md).
+  # TLS (docs/operators/tls.md).
   # Default: optional. Allowed: required, optional or insecure.
   raft: optional
 

@@ -137,7 +137,7 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
-(* Properties, with the numbers of the invariants in docs/architecture.md *)
+(* Properties, with the numbers of the invariants in docs/contributors/architecture.md *)
 
 (* I1: at most one client relies on the lock at a time. *)
 MutualExclusion == \A c, d \in Client : Relies(c) /\ Relies(d) => c = d

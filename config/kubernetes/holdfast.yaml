@@ -1,5 +1,5 @@
-# Three nodes on Kubernetes, with TLS, client certificates and access tokens. docs/kubernetes.md explains the two
-# secrets that must exist. Load the image into your registry, and write its name at "image" below. Then:
+# Three nodes on Kubernetes, with TLS, client certificates and access tokens. docs/operators/kubernetes.md explains the
+# two secrets that must exist. Load the image into your registry, and write its name at "image" below. Then:
 #
 #   kubectl apply --namespace holdfast --filename holdfast.yaml
 #

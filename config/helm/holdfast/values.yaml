@@ -1,8 +1,8 @@
-# docs/kubernetes.md explains how to install this chart.
+# docs/operators/kubernetes.md explains how to install this chart.
 
 # The name of the cluster, also the label "cluster" of its metrics. It cannot be changed later.
 cluster: prod
-# 3 or 5. Changing it does not change the members of a running cluster: see docs/kubernetes.md.
+# 3 or 5. Changing it does not change the members of a running cluster: see docs/operators/kubernetes.md.
 nodes: 3
 # The DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
@@ -48,7 +48,7 @@ ports: { client: 7401, raft: 7411, redis: 7421, http: 7431, metrics: 7441, etcd:
 # More groups of keys for the configuration of each node, such as {clients: {max-requests-per-second: 1000}}.
 config: {}
 
-# Java's heap. The limit of the container's memory must leave room for the rest: see docs/memory.md.
+# Java's heap. The limit of the container's memory must leave room for the rest: see docs/operators/memory.md.
 heap: 512m
 resources:
   requests: { cpu: 500m, memory: 1Gi }

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
             "Starts each lock service in turn on this machine, without data, with three servers that sync each write"
                     + " (Redis: one server; Hazelcast: log only in memory), and measures it with its own Java client."
                     + " Rounds are interleaved. The system floor is the limit of this machine: three processes that only pass on and sync two records for each lock."
-                    + " docs/performance.md describes the workloads.",
+                    + " docs/operators/performance.md describes the workloads.",
             "No other programs should run at the same time. DIR gets results.jsonl, summary.jsonl, tables.md and plots. The"
                     + " summary includes earlier rounds in DIR, so a long comparison can be made in parts.",
             "With -o json: system, workload (W1 to W13), clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"

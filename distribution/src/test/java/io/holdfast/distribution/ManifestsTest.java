@@ -89,7 +89,9 @@ class ManifestsTest {
         changed.entrySet().removeIf(it -> it.getValue().equals(present.get(it.getKey())));
 
         assertThat(changed.keySet()).isNotEmpty().allMatch(field -> field.endsWith("elector"));
-        assertThat(CONFIG.resolveSibling("docs/kubernetes.md")).content().contains("change only its `image`");
+        assertThat(CONFIG.resolveSibling("docs/operators/kubernetes.md"))
+                .content()
+                .contains("change only its `image`");
         JsonNode configurations = documents(released("569ade5")).stream()
                 .filter(it -> it.get("kind").asText().equals("ConfigMap"))
                 .findFirst()

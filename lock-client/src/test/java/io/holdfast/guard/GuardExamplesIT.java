@@ -22,7 +22,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the examples of docs/guards.md. */
+/** Runs the examples of docs/developers/guards.md. */
 class GuardExamplesIT {
     @RegisterExtension
     static final TestPostgres POSTGRES = new TestPostgres();

@@ -135,7 +135,7 @@ final class CertificateFiles {
             }
             if (expiries.containsValue(renewal.authorityExpires())) {
                 Printer.note(
-                        "the certificates expire with their authority, in less than a year; docs/tls.md shows how to change it");
+                        "the certificates expire with their authority, in less than a year; docs/operators/tls.md shows how to change it");
             }
             return expiries;
         } catch (IOException e) {

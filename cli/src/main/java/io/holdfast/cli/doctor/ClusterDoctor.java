@@ -175,7 +175,7 @@ final class ClusterDoctor {
                 "certificates",
                 problems,
                 List.of(
-                        "see docs/tls.md: 'holdfast certs --renew' renews certificates, and nodes use them without a restart"),
+                        "see docs/operators/tls.md: 'holdfast certs --renew' renews certificates, and nodes use them without a restart"),
                 first.map(expiry -> "the first one expires on " + expiry)
                         .orElse("none in use: connections are not encrypted"));
     }

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Lets the clients of another protocol use Holdfast. {@code docs/doors.md} explains how to add a door.
+ * Lets the clients of another protocol use Holdfast. {@code docs/contributors/doors.md} explains how to add a door.
  *
  * <p>The node gives each door the keys {@code bind.NAME}, {@code NAME.max-connections} and
  * {@code NAME.max-buffer-bytes}, a port with TLS, limits and metrics, and a way to the leader.

@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Runs the examples of docs/getting-started.md and docs/compatibility.md. */
+/** Runs the examples of docs/developers/getting-started.md and docs/compatibility.md. */
 @ExtendWith(InMemoryHoldfastExtension.class)
 class ManualExamplesTest {
     private final List<String> done = new ArrayList<>();

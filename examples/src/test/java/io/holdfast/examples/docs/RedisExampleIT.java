@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the Java example of docs/redis.md on a real node. */
+/** Runs the Java example of docs/developers/redis.md on a real node. */
 class RedisExampleIT {
     @TempDir
     Path folder;

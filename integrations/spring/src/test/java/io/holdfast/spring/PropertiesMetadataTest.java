@@ -27,7 +27,7 @@ class PropertiesMetadataTest {
                 .results()
                 .map(property -> property.group(1))
                 .toList();
-        String manual = Files.readString(Path.of("../../docs/spring.md"));
+        String manual = Files.readString(Path.of("../../docs/developers/spring.md"));
 
         assertThat(names).hasSize(12);
         assertThat(names).allSatisfy(name -> assertThat(manual).contains(name));

@@ -85,7 +85,7 @@ final class MatrixCommand implements Callable<ExitCode> {
             names = "--trace",
             description =
                     "Also checks whether the specification allows what the nodes did. This is not possible with clock-jumps"
-                            + " and disk-full, nor for finished runs in DIR. See docs/proof.md.")
+                            + " and disk-full, nor for finished runs in DIR. See docs/contributors/proof.md.")
     private boolean hasTraces;
 
     @Mixin

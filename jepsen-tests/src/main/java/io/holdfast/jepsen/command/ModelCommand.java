@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
         name = "model",
         description =
                 "Checks the specifications in the folder spec with the model checker TLC. Some models contain a mistake on"
-                        + " purpose, which TLC must find. See docs/proof.md.",
+                        + " purpose, which TLC must find. See docs/contributors/proof.md.",
         footer = {"", "Example:", "  holdfast-faults model ReplicationByFirstIndex --print"})
 final class ModelCommand implements Callable<ExitCode> {
     @Spec

@@ -35,8 +35,9 @@ import picocli.CommandLine.Spec;
 /** {@code holdfast-faults neighbours}. */
 @Command(
         name = "neighbours",
-        description = "Searches for a client that takes the service from others. In each round, one client uses two"
-                + " limits of a port at a time, beside quiet clients at all ports. See docs/neighbours.md.",
+        description =
+                "Searches for a client that takes the service from others. In each round, one client uses two"
+                        + " limits of a port at a time, beside quiet clients at all ports. See docs/contributors/neighbours.md.",
         footer = {
             "",
             "Examples:",
@@ -176,7 +177,8 @@ final class NeighboursCommand implements Callable<ExitCode> {
                         == Math.min(2, factors.size()))
                 .toList();
         if (plan.isEmpty()) {
-            throw usage("these ports have no pair of these factors; docs/neighbours.md lists the factors of each port");
+            throw usage(
+                    "these ports have no pair of these factors; docs/contributors/neighbours.md lists the factors of each port");
         }
         return plan;
     }

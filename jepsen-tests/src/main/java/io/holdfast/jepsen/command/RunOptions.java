@@ -36,7 +36,7 @@ final class RunOptions {
             names = "--trace",
             description =
                     "Nodes record what they send and confirm, and the model checker TLC compares it with the specification"
-                            + " in the folder spec. See docs/proof.md.")
+                            + " in the folder spec. See docs/contributors/proof.md.")
     private boolean hasTraces;
 
     @Mixin

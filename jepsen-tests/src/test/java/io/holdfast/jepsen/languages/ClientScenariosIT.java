@@ -76,7 +76,7 @@ class ClientScenariosIT {
         database = new TestDatabase();
         execute("CREATE TABLE orders (id int PRIMARY KEY, state text)");
         execute("INSERT INTO orders (id) VALUES (0), (1), (2), (3), (42)");
-        execute(Files.readAllLines(Path.of("../docs/guards.md")).stream()
+        execute(Files.readAllLines(Path.of("../docs/developers/guards.md")).stream()
                 .filter(line -> line.startsWith("ALTER TABLE tickets ADD COLUMN"))
                 .findFirst()
                 .orElseThrow()

@@ -38,12 +38,14 @@ class ManualTest {
 
     @Test
     void every_command_is_listed_in_its_reference() {
-        assertThat(missing("docs/command-line.md", COMMAND, sourcesOf("cli"))).isEmpty();
+        assertThat(missing("docs/developers/command-line.md", COMMAND, sourcesOf("cli")))
+                .isEmpty();
     }
 
     @Test
     void every_metric_is_listed_in_its_reference() {
-        assertThat(missing("docs/metrics.md", METRIC, sourcesOf("lock-server"))).isEmpty();
+        assertThat(missing("docs/operators/metrics.md", METRIC, sourcesOf("lock-server")))
+                .isEmpty();
     }
 
     @Test
@@ -52,7 +54,8 @@ class ManualTest {
                 Files.readString(NamedTests.ROOT.resolve("lock-protocol/src/main/proto/holdfast/v1/holdfast.proto"));
         String errors = api.substring(api.indexOf("enum ErrorReason"), api.indexOf("message Owner"));
 
-        assertThat(missing("docs/troubleshooting.md", ERROR, errors)).containsOnly("ERROR_REASON_UNSPECIFIED");
+        assertThat(missing("docs/operators/troubleshooting.md", ERROR, errors))
+                .containsOnly("ERROR_REASON_UNSPECIFIED");
     }
 
     private static String sourcesOf(String module) {

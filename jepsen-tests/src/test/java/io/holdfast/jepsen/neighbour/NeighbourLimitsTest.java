@@ -26,7 +26,7 @@ class NeighbourLimitsTest {
         assertThat(ProductLimits.names())
                 .filteredOn(limit -> Arrays.stream(Factor.values()).noneMatch(factor -> factor.isBoundBy(limit)))
                 .filteredOn(limit -> NOT_COMBINED.keySet().stream().noneMatch(limit::matches))
-                .as("add these limits to a Factor, or to NOT_COMBINED; see docs/neighbours.md")
+                .as("add these limits to a Factor, or to NOT_COMBINED; see docs/contributors/neighbours.md")
                 .isEmpty();
     }
 
@@ -56,7 +56,7 @@ class NeighbourLimitsTest {
 
     @Test
     void the_manual_has_the_amount_of_each_factor_at_each_port() throws IOException {
-        String page = Files.readString(Path.of("../docs/neighbours.md"));
+        String page = Files.readString(Path.of("../docs/contributors/neighbours.md"));
 
         assertThat(page.replace(",", ""))
                 .contains(Arrays.stream(Factor.values())

@@ -21,7 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The HTTP client of the JDK, used as docs/http.md describes, with an owner for each lock. */
+/** The HTTP client of the JDK, used as docs/developers/http.md describes, with an owner for each lock. */
 final class HttpAdapter implements PortAdapter {
     @Override
     public String bindKey() {

@@ -33,7 +33,7 @@ class PortDeclarationsTest {
                             + port.exceptions().get(rule) + " |"));
         }
 
-        List<String> page = Files.readAllLines(Path.of("../docs/ports.md"));
+        List<String> page = Files.readAllLines(Path.of("../docs/developers/ports.md"));
         assertThat(table(page, rules.getFirst())).containsExactlyElementsOf(rules);
         assertThat(table(page, reasons.getFirst())).containsExactlyElementsOf(reasons);
     }

@@ -28,7 +28,7 @@ enum PortRule {
         this.text = text;
     }
 
-    /** {@return the rule as docs/ports.md states it} */
+    /** {@return the rule as docs/developers/ports.md states it} */
     String text() {
         return text;
     }

@@ -7,7 +7,7 @@ import java.util.OptionalLong;
 
 /**
  * Decides at which log index a restored cluster starts, so that its fencing tokens are greater than all earlier ones
- * (invariant I2 in {@code docs/architecture.md}).
+ * (invariant I2 in {@code docs/contributors/architecture.md}).
  *
  * <p>A backup does not show whether it was restored before. Therefore the index follows from the <em>epoch</em>, the
  * time of the restore: each second since 1970 counts as 16,384 log entries, which is more than a cluster can commit.

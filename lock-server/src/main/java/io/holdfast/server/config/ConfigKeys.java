@@ -54,11 +54,11 @@ public final class ConfigKeys {
 
     public static final ConfigKey<Optional<HostPort>> BIND_METRICS = add(optionalHostPort("bind.metrics", """
             /metrics for Prometheus and /health for load balancers, over HTTP without authentication. See
-            docs/metrics.md."""));
+            docs/operators/metrics.md."""));
 
     public static final ConfigKey<Optional<HostPort>> BIND_HTTP = add(optionalHostPort("bind.http", """
             The console for browsers, the HTTP API, and metrics and health over HTTP. Has the same encryption and
-            permissions as the client port. See docs/http.md."""));
+            permissions as the client port. See docs/developers/http.md."""));
 
     public static final ConfigKey<Duration> ELECTION_TIMEOUT_MIN =
             add(duration("raft.election-timeout-min", "500ms", "50ms", "30s", """
@@ -206,7 +206,7 @@ public final class ConfigKeys {
             TLS on the raft port. required: each connection must show the certificate of a member, which tls.ca has
             signed. insecure: no TLS; only if a firewall or a private network lets nobody but the members reach the port.
             optional: accepts connections with and without TLS; use it only on a loopback address, or while a running cluster
-            changes to TLS (docs/security.md).""",
+            changes to TLS (docs/operators/tls.md).""",
             text -> Arrays.stream(RaftEncryption.values())
                     .filter(it -> it.name().toLowerCase(Locale.ROOT).equals(text))
                     .findFirst()));
@@ -265,7 +265,8 @@ public final class ConfigKeys {
         return optionalHostPort(
                 "bind." + door.name(),
                 "For programs that use " + door.protocol()
-                        + " for locks. Has the same encryption as the client port. See docs/" + door.name() + ".md.");
+                        + " for locks. Has the same encryption as the client port. See docs/developers/" + door.name()
+                        + ".md.");
     }
 
     /** {@return the key with the address that the clients of a door are told} */

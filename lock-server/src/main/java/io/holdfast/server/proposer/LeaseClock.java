@@ -4,7 +4,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Computes the lease time of new log entries on the leader, from its monotonic clock. See "Lease time" in
- * {@code docs/architecture.md}.
+ * {@code docs/contributors/architecture.md}.
  *
  * <p>A slow clock is always safe, a fast one never (invariant I3). So the clock starts after a grace period, ignores
  * the part of a pause that exceeds one step, and ends with the leadership. Only the proposer uses it, with its lock

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Creates the log entries of the leader: collects the commands of all connections while an entry is in flight, puts
  * them into the next one with the present lease time, and creates an entry without commands (a tick) when a lease is
- * due. See "The path of a request" and "Lease time" in {@code docs/architecture.md}.
+ * due. See "The path of a request" and "Lease time" in {@code docs/contributors/architecture.md}.
  *
  * <p>If only reads wait and no tick is due, a <em>barrier</em> takes the place of the entry: a round of heartbeats that
  * writes nothing. All earlier entries are applied by then, so the state contains whatever any node has answered.

@@ -25,7 +25,10 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The table of methods and permissions in {@code docs/security.md}, and principals and requests to try it with. */
+/**
+ * The table of methods and permissions in {@code docs/operators/security.md}, and principals and requests to try it
+ * with.
+ */
 public final class PermissionCases {
     private static final Pattern ROW = Pattern.compile("\\| (`[A-Z].*`) \\| (.*) \\|");
     private static final Pattern WORD = Pattern.compile("`([A-Za-z]+)`");
@@ -63,7 +66,7 @@ public final class PermissionCases {
     /** {@return the rows of the manual by the simple names of the methods} */
     public static Map<String, Row> manual() throws IOException {
         Map<String, Row> rows = new LinkedHashMap<>();
-        for (String line : Files.readAllLines(Path.of("../docs/security.md"))) {
+        for (String line : Files.readAllLines(Path.of("../docs/operators/security.md"))) {
             Matcher row = ROW.matcher(line);
             if (!row.matches()) {
                 continue;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Generates a Python client from the OpenAPI document with OpenAPI Generator, and runs the example of
- * {@code docs/http.md} with it.
+ * {@code docs/developers/http.md} with it.
  */
 class GeneratedClientIT {
     /** The build copies it here. */
@@ -58,7 +58,7 @@ class GeneratedClientIT {
                 "--package-name",
                 "holdfast_http");
         assertThat(generated.exitCode()).as(generated.output()).isZero();
-        Matcher example = EXAMPLE.matcher(Files.readString(Path.of("../docs/http.md")));
+        Matcher example = EXAMPLE.matcher(Files.readString(Path.of("../docs/developers/http.md")));
         assertThat(example.find()).isTrue();
 
         try (HttpNode node = new HttpNode(Files.createDirectory(folder.resolve("node")))) {

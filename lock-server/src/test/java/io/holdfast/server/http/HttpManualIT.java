@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the shell examples of {@code docs/http.md} in their order. */
+/** Runs the shell examples of {@code docs/developers/http.md} in their order. */
 class HttpManualIT {
-    private static final Path PAGE = Path.of("../docs/http.md");
+    private static final Path PAGE = Path.of("../docs/developers/http.md");
     private static final Pattern EXAMPLE = Pattern.compile("^```sh\n(.*?)^```$", Pattern.DOTALL | Pattern.MULTILINE);
 
     @TempDir

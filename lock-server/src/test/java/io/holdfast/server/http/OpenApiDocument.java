@@ -206,7 +206,7 @@ final class OpenApiDocument {
                         "description",
                         "The HTTP API of a lock store. Every node accepts every request. A refusal that is part of the"
                                 + " lock model, such as a lock that another owner holds, is a normal answer, unless the request has the parameter strict. 64-bit"
-                                + " numbers are strings. docs/http.md explains the API with examples.")
+                                + " numbers are strings. docs/developers/http.md explains the API with examples.")
                 .putObject("license")
                 .put("name", "Apache-2.0")
                 .put("identifier", "Apache-2.0");
@@ -234,7 +234,7 @@ final class OpenApiDocument {
                 .putObject("accessToken")
                 .put("type", "http")
                 .put("scheme", "bearer")
-                .put("description", "Needed if the cluster requires credentials; see docs/security.md.");
+                .put("description", "Needed if the cluster requires credentials; see docs/operators/security.md.");
         return document;
     }
 
@@ -391,7 +391,7 @@ final class OpenApiDocument {
         properties
                 .putObject("reason")
                 .put("type", "string")
-                .put("description", "The name of the error, for programs; see docs/http.md.");
+                .put("description", "The name of the error, for programs; see docs/developers/http.md.");
         properties
                 .putObject("mayHaveHappened")
                 .put("type", "boolean")

@@ -6,7 +6,8 @@ import org.apache.ratis.server.RaftServer;
 
 /**
  * Makes a follower a candidate, as Ratis does after an election timeout. Its only API for that refuses a node whose
- * term is newer than its last log entry, which is the case after each failed election. See {@code docs/ratis.md}.
+ * term is newer than its last log entry, which is the case after each failed election. See
+ * {@code docs/contributors/ratis.md}.
  */
 final class Candidacy {
     private Candidacy() {}

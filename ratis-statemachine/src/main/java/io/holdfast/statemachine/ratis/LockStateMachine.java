@@ -61,8 +61,8 @@ import org.slf4j.LoggerFactory;
  * Applies committed log entries to the lock table of this node, in log order, on a single thread of Ratis.
  *
  * <p>Followers decode each entry from its bytes in the log. The leader applies the entry from which it made these
- * bytes, which is equal (invariant I5 in {@code docs/architecture.md}). If an entry cannot be applied, the node stops.
- * It never skips an entry.
+ * bytes, which is equal (invariant I5 in {@code docs/contributors/architecture.md}). If an entry cannot be applied, the
+ * node stops. It never skips an entry.
  *
  * <p>The state starts from the newest checkpoint, or from a snapshot that the leader has sent. {@link Snapshotter}
  * creates new checkpoints.

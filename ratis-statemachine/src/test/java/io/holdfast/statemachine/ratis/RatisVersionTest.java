@@ -21,8 +21,8 @@ class RatisVersionTest {
         }
         String checked = "The workarounds were checked with Ratis " + jar.getProperty("version") + ".";
 
-        assertThat(Files.readString(Path.of("../docs/ratis.md")).contains(checked + " "))
-                .as("follow \"Change the version\" in docs/ratis.md, until it can say: %s", checked)
+        assertThat(Files.readString(Path.of("../docs/contributors/ratis.md")).contains(checked + " "))
+                .as("follow \"Change the version\" in docs/contributors/ratis.md, until it can say: %s", checked)
                 .isTrue();
     }
 }

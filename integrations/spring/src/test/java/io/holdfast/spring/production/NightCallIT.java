@@ -125,8 +125,8 @@ class NightCallIT {
 
     /** Follows the first two steps of "A stuck lock" as the limited principal, and returns the output of the first. */
     private static String assertLeadsToProcess(String protocol) throws IOException {
-        SearchedText steps =
-                SearchedText.read(CHECKOUT.resolve("docs/troubleshooting.md")).section("A stuck lock");
+        SearchedText steps = SearchedText.read(CHECKOUT.resolve("docs/operators/troubleshooting.md"))
+                .section("A stuck lock");
         String why = setup.run(SHOP, steps.inline("holdfast why").getFirst().replace("NAME", "orders/" + protocol));
         assertThat(why).containsPattern("from 127.0.0.1:\\d+ over " + protocol + ", principal shop");
         assertThat(why).containsPattern("(?m)^n\\d +" + protocol + " +\\S+ +shop +.* 1 +0 ");

@@ -385,7 +385,7 @@ class ProductionSetupIT {
     @Test
     void the_recipes_for_scripts_work() throws IOException {
         List<String> recipes = new ArrayList<>(blocks(Recipes.SCRIPTS));
-        recipes.addAll(page("docs/scripts.md").section("Recipes").inline("holdfast "));
+        recipes.addAll(page("docs/developers/scripts.md").section("Recipes").inline("holdfast "));
 
         String output = recipes.stream().map(it -> setup.run(SHOP, local(it))).collect(Collectors.joining());
 
@@ -502,7 +502,7 @@ class ProductionSetupIT {
     private static CuratorFramework curator(String certificate, String token) throws IOException {
         setup.run(SHOP, "cat tls/" + certificate + ".key tls/" + certificate + ".pem > tls/app-with-key.pem");
         ZKClientConfig tls = new ZKClientConfig();
-        for (String line : page("docs/zookeeper.md").all("(?m)^(zookeeper\\.\\S+=\\S+)$")) {
+        for (String line : page("docs/developers/zookeeper.md").all("(?m)^(zookeeper\\.\\S+=\\S+)$")) {
             String[] parts = line.split("=", 2);
             tls.setProperty(
                     parts[0],
@@ -605,8 +605,12 @@ class ProductionSetupIT {
 
     @Test
     void the_spring_example_runs_its_job_leads_and_is_healthy() throws IOException {
-        String java =
-                compiled("ShopReport", "ShopApplication", page("docs/spring.md").javaBlock(), "ShopReport", """
+        String java = compiled(
+                "ShopReport",
+                "ShopApplication",
+                page("docs/developers/spring.md").javaBlock(),
+                "ShopReport",
+                """
                 import org.springframework.boot.SpringApplication;
                 import org.springframework.boot.health.contributor.HealthIndicator;
 
@@ -641,7 +645,7 @@ class ProductionSetupIT {
 
     @Test
     void the_shedlock_example_runs_its_job_once() throws IOException {
-        String example = page("docs/shedlock.md")
+        String example = page("docs/developers/shedlock.md")
                 .javaBlock()
                 .replace("ofSeconds(30)", "ofMinutes(10)")
                 .replace("HoldfastClient.connect(args[0])", """

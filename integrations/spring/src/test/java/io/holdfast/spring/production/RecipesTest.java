@@ -57,8 +57,9 @@ class RecipesTest {
     }
 
     private static List<String> pages() throws IOException {
-        try (Stream<Path> files = Files.list(ROOT.resolve("docs"))) {
-            Stream<String> docs = files.map(it -> "docs/" + it.getFileName()).filter(it -> it.endsWith(".md"));
+        try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
+            Stream<String> docs =
+                    files.map(it -> ROOT.relativize(it).toString()).filter(it -> it.endsWith(".md"));
             return Stream.concat(Stream.of("README.md"), docs).toList();
         }
     }

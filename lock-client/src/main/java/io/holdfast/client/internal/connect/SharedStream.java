@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends the calls of many threads to one node over one gRPC stream. Calls that start at the same time share a message,
  * and so do their responses. This saves more than half of the CPU time of each call
- * (docs/decisions/0003-shared-stream.md). Thread safe.
+ * (docs/contributors/decisions/0003-shared-stream.md). Thread safe.
  */
 final class SharedStream implements StreamObserver<CallAnswers> {
     /** A message contains no more calls when it reaches this size. Nodes accept much larger messages. */

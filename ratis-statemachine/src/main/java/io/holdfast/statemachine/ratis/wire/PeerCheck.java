@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses requests for another node or cluster, and replies from another node than the one that was asked (invariants
- * I1 and I6 in {@code docs/architecture.md}). Ratis compares only the name of the cluster. Thread safe.
+ * I1 and I6 in {@code docs/contributors/architecture.md}). Ratis compares only the name of the cluster. Thread safe.
  *
  * <p>Members learn the {@link ClusterId} at different times, because it is made from a log entry:
  *
