@@ -32,6 +32,7 @@
     <module>examples</module>
     <module>integrations/shedlock</module>
     <module>integrations/spring</module>
+    <module>acceptance-tests</module>
     <module>bom</module>
     <module>build-tools/architecture</module>
   </modules>

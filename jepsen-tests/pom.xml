@@ -9,7 +9,7 @@
   </parent>
   <artifactId>jepsen-tests</artifactId>
   <name>Holdfast: jepsen-tests</name>
-  <description>Faults on real processes, deterministic simulation, history checkers, and the architecture rules.</description>
+  <description>Faults on real processes, deterministic simulation, and history checkers.</description>
 
   <properties>
     <!-- Each class starts three or more nodes. -->
@@ -100,36 +100,6 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <groupId>org.redisson</groupId>
-      <artifactId>redisson</artifactId>
-      <version>${redisson.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <!-- Like Lettuce, it uses the versions that a node has. -->
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.yaml</groupId>
-          <artifactId>snakeyaml</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.etcd</groupId>
-      <artifactId>jetcd-core</artifactId>
-      <version>${jetcd.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <!-- Like Lettuce, it uses the versions that a node has. -->
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>echarts</artifactId>
       <scope>runtime</scope>
@@ -151,16 +121,6 @@
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
     </dependency>
-    <dependency>
-      <groupId>org.seleniumhq.selenium</groupId>
-      <artifactId>selenium-chrome-driver</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.webjars.npm</groupId>
-      <artifactId>axe-core</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
@@ -179,30 +139,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- ZooKeeperProgramsIT runs src/test/programs/ShardedJob.java with the class path of the tests. -->
-    <profile>
-      <id>nightly</id>
-      <dependencies>
-        <dependency>
-          <groupId>org.apache.shardingsphere.elasticjob</groupId>
-          <artifactId>elasticjob-lite-core</artifactId>
-          <version>${elasticjob.version}</version>
-          <scope>test</scope>
-          <exclusions>
-            <!-- It uses the versions that the other tests and a node have. -->
-            <exclusion>
-              <groupId>org.yaml</groupId>
-              <artifactId>snakeyaml</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>org.apache.curator</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

@@ -86,13 +86,6 @@
       <artifactId>jepsen-tests</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The ZooKeeper client needs it for TLS. -->
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-classes-epoll</artifactId>
-      <version>${netty-of-grpc.version}</version>
-      <scope>test</scope>
-    </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit</artifactId>

@@ -1,0 +1,67 @@
+package io.holdfast.acceptance.manual;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The tests that a page names, as {@code `AbcTest`} or {@code `AbcTest.what_is_true`}. */
+final class NamedTests {
+    static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+
+    private static final Pattern TEST = Pattern.compile("`(\\w*[a-z](?:Test|IT|Properties))(?:\\.(\\w+))?`");
+
+    private NamedTests() {}
+
+    /** {@return all tests that a page names} */
+    static Stream<MatchResult> in(String page) {
+        return TEST.matcher(page).results();
+    }
+
+    /** {@return the tests that a page names but that do not exist} */
+    static Stream<String> missingIn(String page) {
+        Map<String, String> tests = tests();
+        return in(page).filter(named -> !exists(named, tests.getOrDefault(named.group(1), "")))
+                .map(MatchResult::group);
+    }
+
+    private static boolean exists(MatchResult named, String source) {
+        return source.contains("class " + named.group(1))
+                && (named.group(2) == null || source.contains(" " + named.group(2) + "("));
+    }
+
+    private static Map<String, String> tests() {
+        Map<String, String> tests = new TreeMap<>();
+        try (Stream<Path> modules = Files.list(ROOT);
+                Stream<Path> integrations = Files.list(ROOT.resolve("integrations"));
+                Stream<Path> doors = Files.list(ROOT.resolve("doors"))) {
+            Stream.concat(modules, Stream.concat(integrations, doors))
+                    .map(module -> module.resolve("src/test/java"))
+                    .filter(Files::isDirectory)
+                    // Some modules have tests of the same name.
+                    .forEach(folder ->
+                            sources(folder).forEach((name, source) -> tests.merge(name, source, String::concat)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return tests;
+    }
+
+    /** {@return each file's text by its class} */
+    static Map<String, String> sources(Path folder) {
+        try (Stream<Path> files = Files.walk(folder)) {
+            Map<String, String> sources = new TreeMap<>();
+            for (Path file : files.filter(it -> it.toString().endsWith(".java")).toList()) {
+                sources.put(String.valueOf(file.getFileName()).replace(".java", ""), Files.readString(file));
+            }
+            return sources;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package io.holdfast.acceptance.production;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** The sections of the manual whose shell commands {@link ProductionSetupIT} runs. */
+enum Recipes {
+    FIRST_LOCK("README.md", "Run and test"),
+    TOUR("README.md", "One minute"),
+    AROUND_A_COMMAND("docs/developers/getting-started.md", "A lock around a command"),
+    JSON("docs/developers/command-line.md", "JSON"),
+    SCRIPTS("docs/developers/scripts.md", "Recipes"),
+    HTTP_CLIENT("docs/developers/http.md", "Locks", "Retries and waiting", "Sessions", "Events"),
+    HTTP_CLUSTER("docs/developers/http.md", "Cluster"),
+    REDIS_CLIENT("docs/developers/redis.md", "Start", "Permissions"),
+    REDIS_SCRIPT("docs/developers/redis.md", "Fencing tokens"),
+    ETCD_CLIENT("docs/developers/etcd.md", "Start", "Permissions"),
+    FIRST_START("docs/operators/installation.md", "First start"),
+    LIMITS("docs/operators/limits.md", "Limits of the cluster"),
+    STUCK_LOCK("docs/operators/troubleshooting.md", "A stuck lock"),
+    PRINCIPALS("docs/operators/security.md", "Permissions"),
+    TOKEN_FILE("docs/operators/security.md", "Access tokens in a file"),
+    UP_SECURE("docs/operators/tls.md", "Try it on one machine"),
+    EACH_PROTOCOL("docs/operators/tls.md", "A first lock with each protocol"),
+    TOKEN_END("docs/operators/security.md", "Tokens with an end date"),
+    CERTIFICATES("docs/operators/tls.md", "Certificates"),
+    RENEWAL("docs/operators/tls.md", "Replace certificates"),
+    BACKUP("docs/operators/maintenance.md", "Backup"),
+    STOPPED_NODE("docs/operators/maintenance.md", "Backup from a stopped node"),
+    RESTORE("docs/operators/maintenance.md", "Restore"),
+    NEW_MEMBER("docs/operators/maintenance.md", "Add a member"),
+    REJOIN("docs/operators/recovery.md", "A damaged file");
+
+    /** Lists the blocks of the manual that the test does not run. */
+    static final Path NOT_RUN = Path.of("src/test/resources/recipes-not-run.txt");
+
+    private final String page;
+
+    // One on each line.
+    private final String headings;
+
+    Recipes(String page, String... headings) {
+        this.page = page;
+        this.headings = String.join("\n", headings);
+    }
+
+    /** A line of {@link #NOT_RUN}. */
+    record NotRun(String page, String start, String reason) {
+        static List<NotRun> all() throws IOException {
+            return Files.readAllLines(NOT_RUN).stream()
+                    .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                    .map(line -> line.split(" +\\| ", -1))
+                    .map(fields -> new NotRun(fields[0], fields[1], fields[2]))
+                    .toList();
+        }
+
+        boolean matches(String pageOfBlock, String block) {
+            return page.equals(pageOfBlock) && block.startsWith(start);
+        }
+    }
+
+    String page() {
+        return page;
+    }
+
+    /** Returns the blocks of the sections, without those that are listed as not run. */
+    List<String> blocks(Path checkout) throws IOException {
+        SearchedText text = SearchedText.read(checkout.resolve(page));
+        List<NotRun> notRun = NotRun.all();
+        List<String> blocks = headings.lines()
+                .flatMap(heading -> text.section(heading).shellBlocks().stream())
+                .filter(block -> notRun.stream().noneMatch(it -> it.matches(page, block)))
+                .toList();
+        assertThat(blocks).as("the recipes of %s", this).isNotEmpty();
+        return blocks;
+    }
+}

@@ -1,5 +1,0 @@
-/** The acceptance test: the manual's recipes on the setup that it recommends for production. */
-@NullMarked
-package io.holdfast.spring.production;
-
-import org.jspecify.annotations.NullMarked;

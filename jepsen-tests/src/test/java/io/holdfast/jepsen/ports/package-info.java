@@ -1,5 +1,0 @@
-/** The rules that every port keeps, each stated once and run with the real client of each protocol. */
-@NullMarked
-package io.holdfast.jepsen.ports;
-
-import org.jspecify.annotations.NullMarked;
