@@ -20,6 +20,7 @@
     <module>lock-core</module>
     <module>ratis-statemachine</module>
     <module>doors/api</module>
+    <module>doors</module>
     <module>doors/redis</module>
     <module>doors/etcd</module>
     <module>doors/zookeeper</module>

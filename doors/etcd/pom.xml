@@ -4,30 +4,17 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>io.holdfast</groupId>
-    <artifactId>holdfast</artifactId>
+    <artifactId>doors</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>etcd-door</artifactId>
   <name>Holdfast: etcd-door</name>
   <description>Lets etcd lock clients use Holdfast: a deterministic keyspace with revisions and leases, and a server for gRPC and JSON.</description>
 
-  <properties>
-    <replicated.lint.phase>${lint.phase}</replicated.lint.phase>
-  </properties>
-
   <dependencies>
-    <dependency>
-      <groupId>io.holdfast</groupId>
-      <artifactId>door-api</artifactId>
-    </dependency>
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-http2</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -56,67 +43,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>module-edges</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <message>Of our modules, a door depends on door-api (and through it lock-core) only</message>
-                  <searchTransitive>true</searchTransitive>
-                  <excludes>
-                    <exclude>io.holdfast:*:*:*:compile</exclude>
-                    <exclude>io.holdfast:*:*:*:provided</exclude>
-                    <exclude>io.holdfast:*:*:*:runtime</exclude>
-                  </excludes>
-                  <includes>
-                    <include>io.holdfast:door-api</include>
-                    <include>io.holdfast:lock-core</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-          <execution>
-            <id>pure-keyspace</id>
-            <phase>${lint.phase}</phase>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <RestrictImports>
-                  <reason>The keyspace is replicated state: no clock, I/O, threads, random numbers, network or logger</reason>
-                  <basePackages>
-                    <basePackage>io.holdfast.etcd.keyspace.**</basePackage>
-                  </basePackages>
-                  <includeTestCode>false</includeTestCode>
-                  <bannedImports>
-                    <bannedImport>io.holdfast.etcd.server.**</bannedImport>
-                    <bannedImport>io.netty.**</bannedImport>
-                    <bannedImport>java.io.**</bannedImport>
-                    <bannedImport>java.net.**</bannedImport>
-                    <bannedImport>java.time.**</bannedImport>
-                    <bannedImport>java.util.concurrent.**</bannedImport>
-                    <bannedImport>java.util.HashMap</bannedImport>
-                    <bannedImport>java.util.HashSet</bannedImport>
-                    <bannedImport>java.util.Random</bannedImport>
-                    <bannedImport>java.util.random.**</bannedImport>
-                    <bannedImport>java.util.UUID</bannedImport>
-                    <bannedImport>org.slf4j.**</bannedImport>
-                  </bannedImports>
-                </RestrictImports>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>

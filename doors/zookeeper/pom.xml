@@ -4,27 +4,14 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>io.holdfast</groupId>
-    <artifactId>holdfast</artifactId>
+    <artifactId>doors</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>zookeeper-door</artifactId>
   <name>Holdfast: zookeeper-door</name>
   <description>Lets ZooKeeper lock and election clients use Holdfast: a deterministic tree with sessions, and a server for the ZooKeeper protocol.</description>
 
-  <properties>
-    <replicated.lint.phase>${lint.phase}</replicated.lint.phase>
-  </properties>
-
   <dependencies>
-    <dependency>
-      <groupId>io.holdfast</groupId>
-      <artifactId>door-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
-    </dependency>
     <!-- The tests encode with ZooKeeper's own records, and compare the door with its server. -->
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
@@ -49,71 +36,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>module-edges</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <message>Of our modules, a door depends on door-api (and through it lock-core) only</message>
-                  <searchTransitive>true</searchTransitive>
-                  <excludes>
-                    <exclude>io.holdfast:*:*:*:compile</exclude>
-                    <exclude>io.holdfast:*:*:*:provided</exclude>
-                    <exclude>io.holdfast:*:*:*:runtime</exclude>
-                  </excludes>
-                  <includes>
-                    <include>io.holdfast:door-api</include>
-                    <include>io.holdfast:lock-core</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-          <execution>
-            <id>pure-keyspace</id>
-            <phase>${lint.phase}</phase>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <RestrictImports>
-                  <reason>The keyspace is replicated state: no clock, I/O, threads, random numbers, network or logger</reason>
-                  <basePackages>
-                    <basePackage>io.holdfast.zookeeper.protocol.**</basePackage>
-                    <basePackage>io.holdfast.zookeeper.tree.**</basePackage>
-                  </basePackages>
-                  <includeTestCode>false</includeTestCode>
-                  <bannedImports>
-                    <bannedImport>io.holdfast.zookeeper.server.**</bannedImport>
-                    <bannedImport>io.netty.**</bannedImport>
-                    <bannedImport>java.io.**</bannedImport>
-                    <bannedImport>java.net.**</bannedImport>
-                    <bannedImport>java.time.**</bannedImport>
-                    <bannedImport>java.util.concurrent.**</bannedImport>
-                    <bannedImport>java.util.HashMap</bannedImport>
-                    <bannedImport>java.util.HashSet</bannedImport>
-                    <bannedImport>java.util.Random</bannedImport>
-                    <bannedImport>java.util.random.**</bannedImport>
-                    <bannedImport>java.util.UUID</bannedImport>
-                    <bannedImport>org.slf4j.**</bannedImport>
-                  </bannedImports>
-                </RestrictImports>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

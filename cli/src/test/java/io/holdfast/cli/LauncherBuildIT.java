@@ -54,6 +54,7 @@ class LauncherBuildIT {
         write("launcher", "set -eu\n" + LAUNCHER);
         write("builds", "");
         write("pom.xml", "1");
+        write("doors/pom.xml", "");
         write("docs/openapi.json", "");
         write("app/pom.xml", "");
         write("app/src/main/a", "a");
