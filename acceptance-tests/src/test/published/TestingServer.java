@@ -47,7 +47,7 @@ public class TestingServer implements Closeable {
             while (true) {
                 Socket client = listener.accept();
                 sockets.add(client);
-                String[] node = SERVERS[CONNECTIONS.getAndIncrement() % SERVERS.length].split(":");
+                String[] node = SERVERS[CONNECTIONS.getAndIncrement() % SERVERS.length].split(":", -1);
                 Socket server = new Socket(node[0], Integer.parseInt(node[1]));
                 copy(client, server);
                 copy(server, client);
