@@ -704,8 +704,8 @@
           <lineEndings>UNIX</lineEndings>
           <java>
             <includes>
-              <include>src/main/java/**/*.java</include>
-              <include>src/test/java/**/*.java</include>
+              <include>src/**/*.java</include>
+              <include>build-tools/*.java</include>
             </includes>
             <palantirJavaFormat>
               <version>${palantir-java-format.version}</version>
@@ -766,7 +766,7 @@
               <sourceDirectories>
                 <sourceDirectory>${project.basedir}</sourceDirectory>
               </sourceDirectories>
-              <includes>*/src/*/java/**/*.java,*/*/src/*/java/**/*.java</includes>
+              <includes>*/src/**/*.java,*/*/src/**/*.java,build-tools/*.java</includes>
             </configuration>
           </execution>
         </executions>

@@ -102,6 +102,26 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <!-- Also lints the classes that the script src/test/published/run compiles. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>lint-tests</id>
+            <configuration>
+              <compileSourceRoots combine.children="append">
+                <compileSourceRoot>${project.basedir}/src/test/published</compileSourceRoot>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
   <profiles>
     <!-- ZooKeeperProgramsIT runs src/test/programs/ShardedJob.java with the class path of the tests. -->
     <profile>

@@ -24,6 +24,7 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 /**
  * Compiles each mutant into a folder of its own and runs its tests. The script {@code mutants} starts it in the module.
  */
+@SuppressWarnings("DefaultPackage") // runs from its source file
 final class MutantRun {
     private static final int TIME_LIMIT_MINUTES = 5;
 
@@ -56,7 +57,8 @@ final class MutantRun {
         int killed = 0;
         for (Mutant mutant : chosen) {
             int place = all.indexOf(mutant) + 1;
-            Optional<String> killer = failedTest(compile(mutant, work.resolve("mutant-" + place)), mutant.testClasses());
+            Optional<String> killer =
+                    failedTest(compile(mutant, work.resolve("mutant-" + place)), mutant.testClasses());
             System.out.println(place + killer.map(" killed by "::concat).orElse(" SURVIVED") + ": " + mutant.rule());
             killed += killer.isPresent() ? 1 : 0;
         }
@@ -68,7 +70,7 @@ final class MutantRun {
         if (!selection.matches("\\d{1,4}-\\d{1,4}")) {
             return mutant.rule().contains(selection);
         }
-        String[] range = selection.split("-");
+        String[] range = selection.split("-", -1);
         return Integer.parseInt(range[0]) <= place && place <= Integer.parseInt(range[1]);
     }
 
@@ -132,7 +134,7 @@ final class MutantRun {
     private static final class MutantLoader extends URLClassLoader {
         MutantLoader(Path mutant) throws Exception {
             super(new URL[] {url(mutant)});
-            for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+            for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
                 addURL(url(Path.of(entry)));
             }
         }

@@ -28,6 +28,7 @@ import java.util.stream.Stream;
  * folder RELEASES contains the description of each released version. Every fact of a release must still be true. New
  * facts are allowed, except a new method that the subclasses in a program must implement.
  */
+@SuppressWarnings("DefaultPackage") // runs from its source file
 public final class Signatures {
     private static final String EXTENSIBLE = "can be extended";
     private static final String REQUIRED = "subclasses must implement ";
@@ -130,7 +131,7 @@ public final class Signatures {
             // The compiler adds a bridge for a public method that a class inherits from a class that is not public.
             if (!isOurs(method.getDeclaringClass())
                     || isOfObject(method)
-                    || method.isSynthetic() && !method.isBridge()) {
+                    || (method.isSynthetic() && !method.isBridge())) {
                 continue;
             }
             boolean isFinal = extensible && Modifier.isFinal(method.getModifiers());

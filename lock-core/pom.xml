@@ -113,6 +113,25 @@
           </signaturesFiles>
         </configuration>
       </plugin>
+      <!-- Also lints the programs in build-tools, one of which uses test classes of this module. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>lint-tests</id>
+            <configuration>
+              <compileSourceRoots combine.children="append">
+                <compileSourceRoot>${build-tools}</compileSourceRoot>
+              </compileSourceRoots>
+              <testExcludes>
+                <testExclude>*/src/**</testExclude>
+                <testExclude>*/target/**</testExclude>
+              </testExcludes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>
