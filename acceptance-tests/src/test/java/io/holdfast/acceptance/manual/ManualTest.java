@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Test;
 class ManualTest {
     private static final Pattern CODE_BLOCK = Pattern.compile("^ *```.*?^ *```$", Pattern.DOTALL | Pattern.MULTILINE);
     private static final Pattern LINK = Pattern.compile("\\]\\((?!https?://)([^)#\\s]*)(?:#([^)\\s]+))?\\)");
+    private static final Pattern MENTION =
+            Pattern.compile("(?<!\\w/|\\w)(docs/[a-z0-9/-]*(?:README)?\\.(?:md|json|png))(?:#([a-z0-9-]+))?");
     private static final Pattern COMMAND = Pattern.compile("@Command\\(\\s*name = \"([a-z-]+)\"");
     private static final Pattern METRIC = Pattern.compile("\"(holdfast(?:\\.[a-z]+)+)\"");
     private static final Pattern ERROR = Pattern.compile("^  ([A-Z_]+) = \\d+;$", Pattern.MULTILINE);
@@ -34,6 +36,40 @@ class ManualTest {
                 .forEach(link -> broken.add(page + ": " + link.group())));
 
         assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void every_page_that_a_message_help_text_alert_or_comment_names_exists() {
+        Map<String, String> pages = Manual.pages();
+        Set<String> searched = new TreeSet<>();
+        Set<String> broken = new TreeSet<>();
+        Manual.sources()
+                .forEach((file, text) -> MENTION.matcher(text).results().forEach(mention -> {
+                    searched.add(file);
+                    if (!leadsSomewhere(pages, "README.md", mention.group(1), mention.group(2))) {
+                        broken.add(file + ": " + mention.group());
+                    }
+                }));
+
+        assertThat(searched).contains("config/holdfast.yaml").anyMatch(it -> it.startsWith("cli/src/main/"));
+        assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void every_page_of_the_manual_is_in_an_index() {
+        Map<String, String> pages = Manual.pages();
+        Set<String> unlisted = new TreeSet<>(pages.keySet());
+        unlisted.removeIf(page -> !page.startsWith("docs/") || page.equals("docs/README.md"));
+        pages.forEach((page, text) -> {
+            if (page.startsWith("docs/") && page.endsWith("/README.md")) {
+                LINK.matcher(text)
+                        .results()
+                        .forEach(link ->
+                                unlisted.remove(target(page, link.group(1)).toString()));
+            }
+        });
+
+        assertThat(unlisted).isEmpty();
     }
 
     @Test
@@ -81,12 +117,16 @@ class ManualTest {
 
     private static boolean leadsSomewhere(
             Map<String, String> pages, String page, String file, @Nullable String heading) {
-        Path target = file.isEmpty()
-                ? Path.of(page)
-                : Path.of(page).resolveSibling(file).normalize();
+        Path target = target(page, file);
         String text = pages.get(target.toString());
         return Files.exists(NamedTests.ROOT.resolve(target))
                 && (heading == null || (text != null && headings(text).contains(heading)));
+    }
+
+    private static Path target(String page, String file) {
+        return file.isEmpty()
+                ? Path.of(page)
+                : Path.of(page).resolveSibling(file).normalize();
     }
 
     /** The anchors that GitHub gives to the headings of a page. */

@@ -7,10 +7,6 @@ import io.holdfast.server.config.Doors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the contract covers every door, and that the manual agrees with the adapters. */
@@ -23,30 +19,15 @@ class PortDeclarationsTest {
 
     @Test
     void the_manual_lists_each_rule_and_each_exception_with_its_reason() throws IOException {
-        List<String> rules = new ArrayList<>(List.of(row("rule", PortAdapter::title)));
-        List<String> reasons = new ArrayList<>(List.of("| port | rule | why the protocol cannot keep it |"));
+        StringBuilder list = new StringBuilder("## Rules\n\n");
         for (PortRule rule : PortRule.values()) {
-            rules.add(row(rule.text(), port -> port.exceptions().containsKey(rule) ? "no" : "yes"));
+            list.append("- " + rule.text() + ".\n");
             PortAdapter.ALL.stream()
                     .filter(port -> port.exceptions().containsKey(rule))
-                    .forEach(port -> reasons.add("| " + port.title() + " | " + rule.text() + " | "
-                            + port.exceptions().get(rule) + " |"));
+                    .forEach(port -> list.append("  - Not for " + port.title() + ": "
+                            + port.exceptions().get(rule) + ".\n"));
         }
 
-        List<String> page = Files.readAllLines(Path.of("../docs/developers/ports.md"));
-        assertThat(table(page, rules.getFirst())).containsExactlyElementsOf(rules);
-        assertThat(table(page, reasons.getFirst())).containsExactlyElementsOf(reasons);
-    }
-
-    private static String row(String first, Function<PortAdapter, String> cell) {
-        return PortAdapter.ALL.stream().map(cell).collect(Collectors.joining(" | ", "| " + first + " | ", " |"));
-    }
-
-    private static List<String> table(List<String> page, String header) {
-        return page.stream()
-                .dropWhile(line -> !line.equals(header))
-                .takeWhile(line -> line.startsWith("|"))
-                .filter(line -> !line.startsWith("|---"))
-                .toList();
+        assertThat(Files.readString(Path.of("../docs/developers/ports.md"))).contains(list + "\n");
     }
 }

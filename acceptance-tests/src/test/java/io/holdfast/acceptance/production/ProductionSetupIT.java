@@ -394,8 +394,16 @@ class ProductionSetupIT {
                 .containsPattern("(?m)^ran report.sh \\d+$")
                 .containsPattern("(?m)^ran report.sh$")
                 .containsPattern("ran deploy.sh --token \\d+")
-                .contains("deploy/web released", "ran train.sh", "ran scheduler");
+                .contains("deploy/web released", "ran train.sh");
         assertThat(setup.run(SHOP, "cat backups/shop-[0-9]*.sql")).contains("ran bin/pg_dump shop");
+    }
+
+    @Test
+    void the_recipe_for_an_election_works() throws IOException {
+        // The principal can watch only the locks below "orders/".
+        String recipe = script(Recipes.ELECTION).replace(" scheduler ", " orders/scheduler ");
+
+        assertThat(setup.run(SHOP, recipe)).containsPattern("(?s)ran scheduler \\d+.*nobody leads");
     }
 
     @Test

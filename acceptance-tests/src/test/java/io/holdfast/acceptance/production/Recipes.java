@@ -14,6 +14,7 @@ enum Recipes {
     AROUND_A_COMMAND("docs/developers/getting-started.md", "A lock around a command"),
     JSON("docs/developers/command-line.md", "JSON"),
     SCRIPTS("docs/developers/scripts.md", "Recipes"),
+    ELECTION("docs/developers/elect-a-leader.md", "Shell"),
     HTTP_CLIENT("docs/developers/http.md", "Locks", "Retries and waiting", "Sessions", "Events"),
     HTTP_CLUSTER("docs/developers/http.md", "Cluster"),
     REDIS_CLIENT("docs/developers/redis.md", "Start", "Permissions"),

@@ -3,6 +3,7 @@ package io.holdfast.examples.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.client.Acquisition;
+import io.holdfast.client.Election;
 import io.holdfast.client.Grant;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
@@ -13,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Runs the examples of docs/developers/getting-started.md and docs/compatibility.md. */
+/** Runs the examples of docs/compatibility.md, and of the pages "Getting started" and "Elect a leader". */
 @ExtendWith(InMemoryHoldfastExtension.class)
 class ManualExamplesTest {
     private final List<String> done = new ArrayList<>();
@@ -34,6 +35,29 @@ class ManualExamplesTest {
         }
 
         assertThat(done).containsExactly("work", "try again later");
+    }
+
+    @Test
+    void a_leader_publishes_its_address_and_resigns_after_its_jobs(HoldfastClient client) throws Exception {
+        List<Job> jobs = List.of(token -> client.get("scheduler", false).orElseThrow().holders().stream()
+                .filter(holder -> holder.token() == token)
+                .forEach(holder -> done.add(holder.terms().value())));
+        // docs:begin elect
+        Election election = client.locks().election("scheduler");
+        try (HeldLock leadership = election.campaign("worker-7:8080")) {
+            for (Job job : jobs) {
+                leadership.check(); // throws LeaseLost if another worker can be the leader
+                job.run(leadership.token());
+            }
+        }
+        // docs:end
+
+        assertThat(done).containsExactly("worker-7:8080");
+        assertThat(client.get("scheduler", false)).isEmpty();
+    }
+
+    private interface Job {
+        void run(long token) throws InterruptedException;
     }
 
     private void workUnderLock(HoldfastClient client) throws InterruptedException {
