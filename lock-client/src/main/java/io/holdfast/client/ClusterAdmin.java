@@ -281,7 +281,7 @@ public final class ClusterAdmin {
             throws IOException, InterruptedException {
         ClusterSurvey survey = new ClusterSurvey(router, clock);
         String endpoint = nodeId.isPresent() ? survey.endpointOf(nodeId.get()) : survey.endpointForBackup();
-        return new BackupStream(endpoint, out, progress).receive(router.channel(endpoint));
+        return new BackupStream(endpoint, out, progress::received).receive(router.channel(endpoint));
     }
 
     private static List<MemberInfo> members(List<Member> members) {

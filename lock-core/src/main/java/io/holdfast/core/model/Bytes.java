@@ -35,13 +35,23 @@ public record Bytes(String latin1) {
 
     /** {@return a text in UTF-8} */
     public static Bytes ofText(String text) {
-        return of(text.getBytes(UTF_8));
+        return new Bytes(encodeUtf8(text));
     }
 
     /** {@return the text that these bytes are in UTF-8; empty if they are no valid UTF-8} */
     public Optional<String> toText() {
-        String text = new String(toArray(), UTF_8);
+        String text = decodeUtf8(latin1);
         return ofText(text).equals(this) ? Optional.of(text) : Optional.empty(); // invalid bytes were replaced
+    }
+
+    /** {@return the UTF-8 of a text, with one byte in each character} */
+    public static String encodeUtf8(String text) {
+        return new String(text.getBytes(UTF_8), ISO_8859_1);
+    }
+
+    /** {@return the text of UTF-8 that has one byte in each character} Invalid bytes become U+FFFD. */
+    public static String decodeUtf8(String latin1) {
+        return new String(latin1.getBytes(ISO_8859_1), UTF_8);
     }
 
     /** {@return the number of bytes} */

@@ -1,5 +1,6 @@
 package io.holdfast.server.access;
 
+import io.holdfast.door.OwnerPseudonyms;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -29,8 +30,6 @@ public final class OwnerPrivacy {
     /** The names of all other fields with ids, in any message. */
     private static final Set<String> IDS = Set.of("session_id", "session_ids", "owner_id");
 
-    private static final int TEXT_BYTES = 6;
-    private static final int SESSION_BYTES = 16;
 
     private OwnerPrivacy() {}
 
@@ -121,9 +120,7 @@ public final class OwnerPrivacy {
             return value;
         }
         return value instanceof ByteString session
-                ? ByteString.copyFrom(AccessTokens.digest(session.toByteArray()), 0, SESSION_BYTES)
-                : "hidden-"
-                        + HexFormat.of()
-                                .formatHex(AccessTokens.digest(value.toString().getBytes(UTF_8)), 0, TEXT_BYTES);
+                ? ByteString.copyFrom(OwnerPseudonyms.ofSession(session.toByteArray()))
+ : OwnerPseudonyms.ofOwnerId(value.toString());
     }
 }

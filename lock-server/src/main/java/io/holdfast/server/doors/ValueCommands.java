@@ -16,12 +16,33 @@ import java.util.Optional;
  * The form in which nodes send each other the commands of a door and their outcomes, until the cluster has feature
  * level 9. Released versions know no other.
  *
- * <p>A command without a request id is a string, and so is its reply; all versions know this form. A command with one
- * is a list: the string, the id with its issue time, and whether it follows the previous one.
+ * <table>
+ * <caption>The forms of a {@code Value}</caption>
+ * <tr><th>message</th><th>form</th></tr>
+ * <tr><td>command without a request id</td><td>its bytes as a string; all versions know this form</td></tr>
+ * <tr><td>command with a request id</td><td>a list: that string, the id, whether it follows the previous one</td></tr>
+ * <tr><td>reply</td><td>its bytes as a string</td></tr>
+ * <tr><td>the feature level is too low</td><td>0; without a request id, an error reply of the door</td></tr>
+ * <tr><td>already answered</td><td>null</td></tr>
+ * <tr><td>too late</td><td>false</td></tr>
+ * </table>
  */
 final class ValueCommands {
     private static final HexFormat HEX = HexFormat.of();
+
+    private static final Value LEVEL_TOO_LOW = Value.newBuilder().setNumberValue(0).build();
+    private static final Value ALREADY_ANSWERED = Value.newBuilder().setNullValue(NullValue.NULL_VALUE).build();
+    private static final Value TOO_LATE = Value.newBuilder().setBoolValue(false).build();
+
+    // The positions in the list of a command.
+    private static final int BYTES = 0;
+    private static final int REQUEST_ID = 1;
+    private static final int FOLLOWS_PREVIOUS = 2;
+    private static final int PARTS = 3;
+
+    // A request id consists of its two halves and its issue time, each with this many hex digits.
     private static final int DIGITS = 16;
+    private static final int ID_LENGTH = 3 * DIGITS;
 
     private ValueCommands() {}
 
@@ -45,15 +66,15 @@ final class ValueCommands {
             return new Command.OnKeyspace(keyspace, new Bytes(value.getStringValue()));
         }
         ListValue parts = value.getListValue();
-        if (parts.getValuesCount() != 3 || parts.getValues(1).getStringValue().length() != 3 * DIGITS) {
+        if (parts.getValuesCount() != PARTS || parts.getValues(REQUEST_ID).getStringValue().length() != ID_LENGTH) {
             throw new IllegalArgumentException("its request id is incomplete");
         }
-        String id = parts.getValues(1).getStringValue();
+        String id = parts.getValues(REQUEST_ID).getStringValue();
         return new Command.OnKeyspace(
                 keyspace,
-                new Bytes(parts.getValues(0).getStringValue()),
+                new Bytes(parts.getValues(BYTES).getStringValue()),
                 Optional.of(new RequestIdentity.Identified(number(id, 0), number(id, 1), number(id, 2))),
-                parts.getValues(2).getBoolValue());
+                parts.getValues(FOLLOWS_PREVIOUS).getBoolValue());
     }
 
     private static long number(String digits, int index) {
@@ -66,11 +87,9 @@ final class ValueCommands {
             case Outcome.FeatureLevelTooLow it
             when command.request().isEmpty() ->
                 text(DoorEndpoint.beingUpgraded(door).latin1());
-            case Outcome.FeatureLevelTooLow it ->
-                Value.newBuilder().setNumberValue(0).build();
-            case Outcome.AlreadyAnswered it ->
-                Value.newBuilder().setNullValue(NullValue.NULL_VALUE).build();
-            case Outcome.TooLate it -> Value.newBuilder().setBoolValue(false).build();
+            case Outcome.FeatureLevelTooLow it -> LEVEL_TOO_LOW;
+            case Outcome.AlreadyAnswered it -> ALREADY_ANSWERED;
+            case Outcome.TooLate it -> TOO_LATE;
             default -> throw ResponseMapper.failure(outcome);
         };
     }

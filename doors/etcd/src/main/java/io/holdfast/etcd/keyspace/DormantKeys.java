@@ -1,5 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
@@ -59,13 +60,13 @@ final class DormantKeys {
                 .filter(LockKeyNames::isQueueKey)
                 .map(holder -> lockKeys.find(name, holder))
                 .ifPresent(it -> state.setKey(
-                        KeyRange.text(it.getKv().getKey()),
+                        KeyRange.latin1(it.getKv().getKey()),
                         it.toBuilder().clearToken().build()));
     }
 
     void beforeOtherProtocol(LockName name) {
         if (!state.dormantLocks().isEmpty() && !locks.queues().isSemaphore(name)) {
-            convertAll(LockKeyNames.bytesOf(name.value()), false);
+            convertAll(Bytes.encodeUtf8(name.value()), false);
         }
     }
 

@@ -281,7 +281,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
     }
 
     private boolean deletesLockKey(DeleteRangeRequest delete) {
-        StoredKeyValue stored = state.key(KeyRange.text(delete.getKey()));
+        StoredKeyValue stored = state.key(KeyRange.latin1(delete.getKey()));
         return stored != null
                 && LockKeyNames.isRequest(stored)
                 && delete.getRangeEnd().isEmpty();
@@ -337,7 +337,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
     public Bytes valueOf(LockName name, LeaseOwner.OneShot owner) {
         StoredKeyValue stored = state.key(LockKeyNames.keyOf(name, owner));
         ByteString value = stored == null ? ByteString.EMPTY : stored.getKv().getValue();
-        return new Bytes(value.size() <= Bounds.MAX_VALUE_BYTES ? KeyRange.text(value) : "");
+        return new Bytes(value.size() <= Bounds.MAX_VALUE_BYTES ? KeyRange.latin1(value) : "");
     }
 
     @Override

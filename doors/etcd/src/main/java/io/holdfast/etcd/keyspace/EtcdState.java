@@ -167,7 +167,7 @@ final class EtcdState {
         static Place of(StoredKeyValue stored) {
             return new Place(
                     stored.getKv().getCreateRevision(),
-                    KeyRange.text(stored.getKv().getKey()));
+                    KeyRange.latin1(stored.getKv().getKey()));
         }
 
         @Override
@@ -390,7 +390,7 @@ final class EtcdState {
     }
 
     private static String encode(MessageLite message) {
-        return KeyRange.text(message.toByteString());
+        return KeyRange.latin1(message.toByteString());
     }
 
     /** Adds a record of a snapshot, see {@link io.holdfast.core.keyspace.KeyspaceType.Loader#add}. */
@@ -404,7 +404,7 @@ final class EtcdState {
                 }
                 case 'k' -> {
                     StoredKeyValue stored = StoredKeyValue.parseFrom(encoded);
-                    setKey(KeyRange.text(stored.getKv().getKey()), stored);
+                    setKey(KeyRange.latin1(stored.getKv().getKey()), stored);
                 }
                 case 'l' -> {
                     LeaseRecord lease = LeaseRecord.parseFrom(encoded);

@@ -24,7 +24,7 @@ final class KeyPermissions {
     }
 
     private static List<KeyRange> ranges(List<ByteString> prefixes) {
-        return prefixes.stream().map(it -> KeyRange.prefix(KeyRange.text(it))).toList();
+        return prefixes.stream().map(it -> KeyRange.prefix(KeyRange.latin1(it))).toList();
     }
 
     /** {@return the name of the sender; empty if it has no credentials} */

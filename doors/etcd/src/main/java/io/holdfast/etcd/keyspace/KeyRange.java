@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 public record KeyRange(String start, @Nullable String end) {
     /** {@return the range of a request: one key without {@code rangeEnd}, and no end if that is a zero byte} */
     public static KeyRange of(ByteString key, ByteString rangeEnd) {
-        String end = text(rangeEnd);
-        return end.isEmpty() ? only(text(key)) : new KeyRange(text(key), end.equals("\0") ? null : end);
+        String end = latin1(rangeEnd);
+        return end.isEmpty() ? only(latin1(key)) : new KeyRange(latin1(key), end.equals("\0") ? null : end);
     }
 
     /** {@return the range with this key alone} */
@@ -37,8 +37,8 @@ public record KeyRange(String start, @Nullable String end) {
         return new KeyRange(prefix, null);
     }
 
-    /** {@return a key as a string} */
-    public static String text(ByteString key) {
+    /** {@return a string with one byte in each character} */
+    public static String latin1(ByteString key) {
         return key.toString(ISO_8859_1);
     }
 
@@ -67,8 +67,8 @@ public record KeyRange(String start, @Nullable String end) {
     /** {@return whether a revision whose events are not stored can have changed a key of this range} */
     public boolean lacksEventsOf(HistoryRecord revision) {
         return !revision.getLastOmitted().isEmpty()
-                && start.compareTo(text(revision.getLastOmitted())) <= 0
-                && (end == null || text(revision.getFirstOmitted()).compareTo(end) < 0);
+                && start.compareTo(latin1(revision.getLastOmitted())) <= 0
+                && (end == null || latin1(revision.getFirstOmitted()).compareTo(end) < 0);
     }
 
     /** {@return a view of the entries in this range} */

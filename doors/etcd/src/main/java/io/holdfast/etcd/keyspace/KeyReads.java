@@ -135,7 +135,7 @@ final class KeyReads {
     /** Takes the current keys, and reverts the later changes from the newest to the oldest. */
     private List<KeyValue> atRevision(KeyRange range, long revision) {
         SortedMap<String, KeyValue> found = new TreeMap<>();
-        current(range).forEach(kv -> revert(found, range, KeyRange.text(kv.getKey()), kv));
+        current(range).forEach(kv -> revert(found, range, KeyRange.latin1(kv.getKey()), kv));
         for (KeyWrites.Write write : request.writes().all().reversed()) {
             StoredKeyValue before = write.before();
             revert(found, range, write.key(), before == null ? null : before.getKv());
@@ -152,7 +152,7 @@ final class KeyReads {
                 revert(
                         found,
                         range,
-                        KeyRange.text(event.getKv().getKey()),
+                        KeyRange.latin1(event.getKv().getKey()),
                         event.hasPrevKv() ? event.getPrevKv() : null);
             }
         }

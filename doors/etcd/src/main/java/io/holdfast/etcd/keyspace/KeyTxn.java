@@ -85,7 +85,7 @@ final class KeyTxn {
     }
 
     private void check(PutRequest put) {
-        if ((put.getIgnoreValue() || put.getIgnoreLease()) && request.find(KeyRange.text(put.getKey())) == null) {
+        if ((put.getIgnoreValue() || put.getIgnoreLease()) && request.find(KeyRange.latin1(put.getKey())) == null) {
             throw EtcdError.KEY_NOT_FOUND.exception();
         }
         if (put.getLease() != 0) {
@@ -125,7 +125,7 @@ final class KeyTxn {
     }
 
     private PutResponse.Builder put(PutRequest put) {
-        String key = KeyRange.text(put.getKey());
+        String key = KeyRange.latin1(put.getKey());
         StoredKeyValue before = request.find(key);
         request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);
         PutResponse.Builder response = PutResponse.newBuilder();
@@ -177,7 +177,7 @@ final class KeyTxn {
     private DeleteRangeResponse.Builder delete(DeleteRangeRequest delete) {
         DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
         for (KeyValue kv : reads.current(KeyRange.of(delete.getKey(), delete.getRangeEnd()))) {
-            String key = KeyRange.text(kv.getKey());
+            String key = KeyRange.latin1(kv.getKey());
             request.chargeSearch(key);
             StoredKeyValue stored = request.state().existing(key);
             if (!LockKeyNames.isGate(stored)) {

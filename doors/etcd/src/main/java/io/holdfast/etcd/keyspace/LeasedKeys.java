@@ -74,7 +74,7 @@ final class LeasedKeys implements NewLockKeys {
         boolean hasCreated = false;
         for (RequestOp operation : operations) {
             PutRequest put = operation.getRequestPut();
-            String key = KeyRange.text(put.getKey());
+            String key = KeyRange.latin1(put.getKey());
             Role role = LockKeyNames.roleOf(key, put.getLease());
             StoredKeyValue before = role == Role.DATA ? null : request.find(key);
             if (before != null && before.getRole() == Role.SINGLE_GATE) {

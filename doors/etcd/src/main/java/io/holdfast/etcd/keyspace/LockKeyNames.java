@@ -98,17 +98,12 @@ final class LockKeyNames {
 
     /** {@return the lock with these bytes, which must be a valid name} */
     static LockName nameOf(String lock) {
-        return new LockName(new String(lock.getBytes(ISO_8859_1), UTF_8));
+        return new LockName(Bytes.decodeUtf8(lock));
     }
 
     /** {@return the lock of a lock key or gate} */
     static LockName lockName(String key, Role role) {
         return nameOf(lockOf(key, role));
-    }
-
-    /** {@return the UTF-8 of a text, with one byte in each character} */
-    static String bytesOf(String text) {
-        return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 
     /** {@return the name of the request of a new lock key} */
@@ -120,7 +115,7 @@ final class LockKeyNames {
 
     /** {@return the key of a request} */
     static String keyOf(LockName name, LeaseOwner.OneShot owner) {
-        String lock = bytesOf(name.value());
+        String lock = Bytes.encodeUtf8(name.value());
         return isQueueOwner(owner) ? lock + "/" + owner.id().substring(QUEUE_OWNER.length()) : lock;
     }
 

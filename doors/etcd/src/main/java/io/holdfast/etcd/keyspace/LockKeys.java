@@ -1,5 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.keyspace.LockChange;
@@ -143,7 +144,7 @@ final class LockKeys {
 
     /** If a key holds its lock, gives the hold a new token and the name of its current lease. */
     private void handOver(StoredKeyValue stored, String principal, FencingToken token, KeyWrites ofGates) {
-        String key = KeyRange.text(stored.getKv().getKey());
+        String key = KeyRange.latin1(stored.getKv().getKey());
         String owner = LockKeyNames.owner(key, stored.getRole(), stored.getKv().getLease());
         if (locks.queues()
                 .handOver(
@@ -167,7 +168,7 @@ final class LockKeys {
 
     /** Ends the request of a key that no longer exists as such. */
     void withdraw(StoredKeyValue stored, boolean isExpired, KeyWrites ofGates) {
-        String key = KeyRange.text(stored.getKv().getKey());
+        String key = KeyRange.latin1(stored.getKv().getKey());
         String lock = LockKeyNames.lockOf(key, stored.getRole());
         LeaseOwner.OneShot owner = new LeaseOwner.OneShot(stored.getOwner());
         if (!state.keysInConflict().isEmpty()) {
@@ -186,7 +187,7 @@ final class LockKeys {
                         Stream.of(lock), state.queue(lock).stream().limit(1).map(Place::key))
                 .flatMap(key -> Stream.ofNullable(state.key(key)))
                 .filter(it -> it.getIsInConflict() && LockKeyNames.isRequest(it))
-                .filter(it -> LockKeyNames.lockOf(KeyRange.text(it.getKv().getKey()), it.getRole())
+                .filter(it -> LockKeyNames.lockOf(KeyRange.latin1(it.getKv().getKey()), it.getRole())
                         .equals(lock))
                 .findFirst();
         boolean isHolder = locks.queues()
@@ -204,7 +205,7 @@ final class LockKeys {
     }
 
     private void granted(StoredKeyValue stored, FencingToken token, KeyWrites ofGates) {
-        String key = KeyRange.text(stored.getKv().getKey());
+        String key = KeyRange.latin1(stored.getKv().getKey());
         boolean isEarly = false;
         if (stored.getRole() == Role.QUEUE_KEY) {
             String lock = LockKeyNames.lockOf(key, Role.QUEUE_KEY);
@@ -234,11 +235,11 @@ final class LockKeys {
         } else if (change instanceof LockChange.Revoked it) {
             find(it.name(), it.owner())
                     .ifPresent(
-                            stored -> writes.write(KeyRange.text(stored.getKv().getKey()), null));
+                            stored -> writes.write(KeyRange.latin1(stored.getKv().getKey()), null));
         } else if (change instanceof LockChange.Freed && state.hasGates()) {
-            gates.deleteUnused(LockKeyNames.bytesOf(change.name().value()), writes);
+            gates.deleteUnused(Bytes.encodeUtf8(change.name().value()), writes);
         } else if (change instanceof LockChange.LeaderChanged && state.hasGates()) {
-            gates.showLeader(LockKeyNames.bytesOf(change.name().value()), writes);
+            gates.showLeader(Bytes.encodeUtf8(change.name().value()), writes);
         }
         if (!writes.all().isEmpty()) {
             commit(writes, "", false);

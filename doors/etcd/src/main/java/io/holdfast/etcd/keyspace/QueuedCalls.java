@@ -37,7 +37,7 @@ final class QueuedCalls {
 
     /** Creates or joins the key of a call. {@link #withToken} completes the result. */
     Turn enqueue(Enqueue call, long random) {
-        String lock = KeyRange.text(call.getName());
+        String lock = KeyRange.latin1(call.getName());
         request.sender().requireWrite(lock);
         long lease = call.getLease() != 0
                 ? call.getLease()
@@ -93,7 +93,7 @@ final class QueuedCalls {
 
     /** Tells whether a call must still wait. {@link #withToken} completes the result. */
     Turn checkTurn(QueuedCall call) {
-        String lock = KeyRange.text(call.getName());
+        String lock = KeyRange.latin1(call.getName());
         request.sender().requireWrite(lock);
         return turn(lock, call.getLease(), call.getCreateRevision());
     }
@@ -127,7 +127,7 @@ final class QueuedCalls {
     /** Adds the token if the call holds the lock. The lock table knows a new key only after the commit. */
     Turn withToken(Turn turn) {
         EtcdState state = request.state();
-        String key = KeyRange.text(turn.getKey());
+        String key = KeyRange.latin1(turn.getKey());
         StoredKeyValue stored = state.existing(key);
         boolean isRenewable = lockKeys.isClosed() && stored.getRole() == Role.QUEUE_KEY;
         if (!turn.getAhead().isEmpty()) {
@@ -149,7 +149,7 @@ final class QueuedCalls {
 
     /** Does the same as {@link #withToken} without a change, or throws {@link EtcdError#NEEDS_ENTRY}. */
     Turn withStoredToken(Turn turn) {
-        StoredKeyValue stored = request.state().existing(KeyRange.text(turn.getKey()));
+        StoredKeyValue stored = request.state().existing(KeyRange.latin1(turn.getKey()));
         boolean waits = !turn.getAhead().isEmpty();
         if (waits != (stored.getToken() == 0)
                 || stored.getToken() > request.state().revisions().getCurrent()
@@ -160,7 +160,7 @@ final class QueuedCalls {
     }
 
     EmptyResponse leave(QueuedCall call) {
-        String key = LockKeyNames.queueKey(KeyRange.text(call.getName()), call.getLease());
+        String key = LockKeyNames.queueKey(KeyRange.latin1(call.getName()), call.getLease());
         StoredKeyValue stored = request.find(key);
         if (stored != null && stored.getCallsList().contains(call.getCall())) {
             request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);

@@ -32,7 +32,7 @@ final class TestedKeys implements NewLockKeys {
         roles.clear();
         for (RequestOp operation : operations) {
             PutRequest put = operation.getRequestPut();
-            String key = KeyRange.text(put.getKey());
+            String key = KeyRange.latin1(put.getKey());
             if (put.getLease() != 0 && tested.contains(key) && request.find(key) == null) {
                 Role role = LockKeyNames.roleByExactSpelling(key, put.getLease());
                 if (role != Role.DATA) {

@@ -119,7 +119,7 @@ final class TxnChecks {
         }
         for (RequestOp operation : branch) {
             if (operation.hasRequestPut()) {
-                addPut(all, KeyRange.text(operation.getRequestPut().getKey()));
+                addPut(all, KeyRange.latin1(operation.getRequestPut().getKey()));
             }
         }
         return all;

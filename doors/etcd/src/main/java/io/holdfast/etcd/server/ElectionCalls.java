@@ -78,7 +78,7 @@ final class ElectionCalls {
 
     /** {@return the keys of the candidates of an election} */
     static KeyRange candidates(ByteString name) {
-        return KeyRange.prefix(KeyRange.text(name) + "/");
+        return KeyRange.prefix(KeyRange.latin1(name) + "/");
     }
 
     /** {@return the command that reads the oldest key of an election} */

@@ -300,7 +300,7 @@ final class EtcdCall {
         DoorCaller caller = caller();
         boolean canRead = caller.isAdministrator()
                 || caller.readable().stream()
-                        .anyMatch(prefix -> KeyRange.prefix(KeyRange.text(ByteString.copyFromUtf8(prefix)))
+                        .anyMatch(prefix -> KeyRange.prefix(Bytes.encodeUtf8(prefix))
                                 .contains(range));
         if (!canRead) {
             client().auditRefusal(Optional.of(caller), method.name(), Map.of());

@@ -41,7 +41,7 @@ final class EventSearch {
     }
 
     static String keyOf(KeyEvent event) {
-        return KeyRange.text(event.getKv().getKey());
+        return KeyRange.latin1(event.getKv().getKey());
     }
 
     private static int[] sort(HistoryRecord revision) {

@@ -231,7 +231,7 @@ final class KeyWatches {
         if (!revision.getLastOmitted().isEmpty()) {
             wakeParked(
                     new KeyRange(
-                            KeyRange.text(revision.getFirstOmitted()), KeyRange.text(revision.getLastOmitted()) + '\0'),
+                            KeyRange.latin1(revision.getFirstOmitted()), KeyRange.latin1(revision.getLastOmitted()) + '\0'),
                     revision.getRevision());
         }
         for (KeyEvent event : revision.getEventsList()) {

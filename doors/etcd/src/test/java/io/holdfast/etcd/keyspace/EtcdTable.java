@@ -58,7 +58,7 @@ public final class EtcdTable {
     }
 
     public List<String> keys(String prefix) {
-        return read(prefix).stream().map(it -> KeyRange.text(it.getKey())).toList();
+        return read(prefix).stream().map(it -> KeyRange.latin1(it.getKey())).toList();
     }
 
     public Applied apply(Command... entry) {

@@ -294,7 +294,7 @@ final class RecipeClient {
             }
         } else if (random.nextInt(4) == 0) {
             Turn turn = store.run(enqueue(lock, lease, 1), Turn.parser());
-            attempts.put(lock, new Attempt(KeyRange.text(turn.getKey()), Optional.of(turn), 0));
+            attempts.put(lock, new Attempt(KeyRange.latin1(turn.getKey()), Optional.of(turn), 0));
         } else {
             commit(txn.addCompare(missing(key)), true);
         }

@@ -1,5 +1,6 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.core.keyspace.NamePrefixes;
 import io.holdfast.redis.keyspace.store.KeyRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,8 +9,8 @@ import java.util.stream.Stream;
 /**
  * The sender of a command, and the keys that this client can use.
  *
- * @param readable the beginnings of the names of keys that it can read
- * @param writable the beginnings of the names of keys that it can change
+ * @param readable the name prefixes of the keys that it can read
+ * @param writable the name prefixes of the keys that it can change
  * @param principal the principal for whose limit new keys count; empty if there is none
  */
 record KeyAccess(List<String> readable, List<String> writable, String principal) {
@@ -19,6 +20,9 @@ record KeyAccess(List<String> readable, List<String> writable, String principal)
     static final KeyAccess ALL = new KeyAccess(List.of(""), List.of(""), "");
 
     private static final int PREFIX_WORDS = 4;
+
+    /** Counts for the budget of a command, so a change needs a new feature level. */
+    private static final int BYTES_PER_PREFIX = 8;
 
     /** {@return the command with a prefix that contains the access} */
     List<String> addTo(List<String> command) {
@@ -50,18 +54,11 @@ record KeyAccess(List<String> readable, List<String> writable, String principal)
     }
 
     /** {@return the bytes that one check compares at most, with a share for each prefix} */
-    long bytesPerCheck() {
-        return Stream.concat(readable.stream(), writable.stream())
-                .mapToLong(prefix -> 8 + prefix.length())
-                .sum();
+    int bytesPerCheck() {
+        return NamePrefixes.cost(readable, BYTES_PER_PREFIX) + NamePrefixes.cost(writable, BYTES_PER_PREFIX);
     }
 
     boolean canUse(String name, boolean isChange) {
-        for (String prefix : isChange ? writable : readable) {
-            if (name.startsWith(prefix)) {
-                return true;
-            }
-        }
-        return false;
+        return NamePrefixes.cover(isChange ? writable : readable, name, 0);
     }
 }

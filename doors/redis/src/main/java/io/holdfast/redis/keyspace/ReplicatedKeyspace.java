@@ -1,5 +1,6 @@
 package io.holdfast.redis.keyspace;
 
+import io.holdfast.core.keyspace.NamePrefixes;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -78,16 +79,16 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
      * keys.
      *
      * @param command its name and arguments
-     * @param readable the beginnings of the names of locks that the client can read
-     * @param writable the beginnings of the names of locks that the client can acquire and release
+     * @param readable the name prefixes of the locks that the client can read
+     * @param writable the name prefixes of the locks that the client can acquire and release
      * @param principal the principal for whose limit new keys count; empty if there is none
      * @return the command to encode
      */
     public static List<String> restrict(
             List<String> command, List<String> readable, List<String> writable, String principal) {
         return new KeyAccess(
-                        readable.stream().map(ReplicatedKeyspace::bytes).toList(),
-                        writable.stream().map(ReplicatedKeyspace::bytes).toList(),
+                        NamePrefixes.encode(readable),
+                        NamePrefixes.encode(writable),
                         principal)
                 .addTo(command);
     }
@@ -181,11 +182,11 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
      * Tells whether a client can subscribe to a channel.
      *
      * @param channel the channel, with one byte in each character
-     * @param readable the beginnings of the names of locks that the client can read
+     * @param readable the name prefixes of the locks that the client can read
      * @return whether the channel is named after one of these locks
      */
     public static boolean canSubscribe(String channel, List<String> readable) {
-        return new KeyAccess(readable.stream().map(ReplicatedKeyspace::bytes).toList(), List.of(), "")
+        return new KeyAccess(NamePrefixes.encode(readable), List.of(), "")
                 .canUseChannel(channel, false);
     }
 
@@ -193,11 +194,11 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
      * Tells whether a client can read a key.
      *
      * @param name the name under which the key is stored, with one byte in each character
-     * @param readable the beginnings of the names of locks that the client can read
+     * @param readable the name prefixes of the locks that the client can read
      * @return whether the key is one of these locks
      */
     public static boolean canRead(String name, List<String> readable) {
-        return readable.stream().anyMatch(prefix -> name.startsWith(bytes(prefix)));
+        return readable.stream().anyMatch(prefix -> name.startsWith(Bytes.encodeUtf8(prefix)));
     }
 
     @Override
@@ -242,17 +243,7 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
      * @return the key, with one byte in each character
      */
     public static String key(LockName name) {
-        return bytes(name.value());
-    }
-
-    /** {@return the name of the lock of a key that has one byte in each character} */
-    public static String lockNameOf(String key) {
-        return new String(key.getBytes(ISO_8859_1), UTF_8);
-    }
-
-    /** Converts a text to a string with one byte in each character. */
-    private static String bytes(String text) {
-        return new String(text.getBytes(UTF_8), ISO_8859_1);
+        return Bytes.encodeUtf8(name.value());
     }
 
     /**
@@ -286,9 +277,9 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
             if (key.length() > Bounds.MAX_NAME_BYTES) {
                 return Optional.empty(); // without a copy, because expiry has no budget
             }
-            String name = new String(key.getBytes(ISO_8859_1), UTF_8);
+            String name = Bytes.decodeUtf8(key);
             // Invalid UTF-8 is replaced, so the bytes differ.
-            return Bounds.name(name).isEmpty() && bytes(name).equals(key)
+            return Bounds.name(name).isEmpty() && Bytes.encodeUtf8(name).equals(key)
                     ? Optional.of(new LockName(name))
                     : Optional.empty();
         }
@@ -297,7 +288,7 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         public Optional<OtherHold> otherHold(String name) {
             return lockName(name)
                     .flatMap(locks::otherOwner)
-                    .map(it -> new OtherHold(bytes(it.name()), Math.ceilDiv(it.remainingNanos(), NANOS_PER_MILLI)));
+                    .map(it -> new OtherHold(Bytes.encodeUtf8(it.name()), Math.ceilDiv(it.remainingNanos(), NANOS_PER_MILLI)));
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.holdfast.redis.script;
 
+import io.holdfast.core.model.Bytes;
 import io.holdfast.redis.value.RedisNumbers;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -207,7 +208,7 @@ final class CjsonDecoder {
             }
             units += (char) second;
         }
-        text.append(new String(units.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
+        text.append(Bytes.encodeUtf8(units));
         at += 6 * units.length();
         return true;
     }

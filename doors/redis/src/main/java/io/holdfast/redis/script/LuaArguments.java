@@ -84,14 +84,6 @@ final class LuaArguments {
         throw wrongType(index, "table");
     }
 
-    /** A table that the function is going to change. */
-    LuaTable writableTable(int index) {
-        if (table(index).isReadOnly()) {
-            throw interpreter.error(0, "Attempt to modify a readonly table");
-        }
-        return table(index);
-    }
-
     Object function(int index) {
         Object value = value(index);
         if (!LuaInterpreter.isFunction(value)) {

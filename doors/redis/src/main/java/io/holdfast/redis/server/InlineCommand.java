@@ -1,5 +1,6 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.core.model.Bytes;
 import io.netty.handler.codec.DecoderException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ final class InlineCommand {
         if (text.indexOf('\ufffd') >= 0) {
             throw new DecoderException("inline command is not UTF-8; write other bytes as \"\\xNN\"");
         }
-        String line = new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
+        String line = Bytes.encodeUtf8(text);
         List<String> words = new ArrayList<>();
         int at = 0;
         while (true) {

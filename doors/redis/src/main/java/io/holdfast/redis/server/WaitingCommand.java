@@ -1,5 +1,6 @@
 package io.holdfast.redis.server;
 
+import io.holdfast.core.model.Bytes;
 import io.holdfast.redis.keyspace.BlockingCommands;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.keyspace.RequestOptions;
@@ -129,7 +130,7 @@ abstract sealed class WaitingCommand {
         @Override
         void listen() {
             subscriptions.addLockWait(name, wake);
-            connection.awaits(ReplicatedKeyspace.lockNameOf(name));
+            connection.awaits(Bytes.decodeUtf8(name));
         }
 
         @Override

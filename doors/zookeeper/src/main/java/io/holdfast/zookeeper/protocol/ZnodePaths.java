@@ -1,9 +1,10 @@
 package io.holdfast.zookeeper.protocol;
 
+import io.holdfast.core.model.Bytes;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-/** The rules for the paths of nodes. */
+/** The rules for the paths of nodes. A path has one byte of its UTF-8 in each character. */
 public final class ZnodePaths {
     public static final String ROOT = "/";
 
@@ -24,7 +25,7 @@ public final class ZnodePaths {
         if (closed.contains("//") || closed.contains("/./") || closed.contains("/../")) {
             return false;
         }
-        String text = toText(path);
+        String text = Bytes.decodeUtf8(path);
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             // Invalid UTF-8 is decoded as U+FFFD, which is in the last range.
@@ -44,15 +45,5 @@ public final class ZnodePaths {
     /** {@return the path after the last slash} */
     public static String nameOf(String path) {
         return path.substring(path.lastIndexOf('/') + 1);
-    }
-
-    /** {@return the text that these bytes of UTF-8 stand for} */
-    public static String toText(String bytes) {
-        return new String(bytes.getBytes(ISO_8859_1), UTF_8);
-    }
-
-    /** {@return a text as bytes of UTF-8} */
-    public static String toBytes(String text) {
-        return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 }

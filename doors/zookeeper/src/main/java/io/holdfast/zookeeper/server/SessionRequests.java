@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.server;
 
+import io.holdfast.core.keyspace.NamePrefixes;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
@@ -198,7 +199,7 @@ final class SessionRequests {
 
     /** The credentials are {@code principal:token}. A cluster without access tokens accepts any, like ZooKeeper. */
     private boolean logIn(KeeperRequest.Auth auth) {
-        String[] parts = ZnodePaths.toText(auth.credentials()).split(":", 2);
+        String[] parts = Bytes.decodeUtf8(auth.credentials()).split(":", 2);
         String user = parts.length == 2 ? parts[0] : "";
         Optional<String> principal = Optional.of(user).filter(it -> !it.isEmpty() && !it.equals("default"));
         if (auth.scheme().equals("digest") && (client.login(principal, parts[parts.length - 1]) || client.isOpen())) {
@@ -233,15 +234,11 @@ final class SessionRequests {
 
     private static PathAccess accessOf(DoorCaller caller) {
         return new PathAccess(
-                ZnodePaths.toBytes(caller.name()),
-                ZnodePaths.toBytes(caller.principal()),
+                Bytes.encodeUtf8(caller.name()),
+                Bytes.encodeUtf8(caller.principal()),
                 caller.isAdministrator(),
-                caller.isAdministrator() ? List.of() : toBytes(caller.readable()),
-                caller.isAdministrator() ? List.of() : toBytes(caller.writable()));
-    }
-
-    private static List<String> toBytes(List<String> prefixes) {
-        return prefixes.stream().map(ZnodePaths::toBytes).toList();
+                caller.isAdministrator() ? List.of() : NamePrefixes.encode(caller.readable()),
+                caller.isAdministrator() ? List.of() : NamePrefixes.encode(caller.writable()));
     }
 
     /** Such a request does not renew the session, so a client that can hold locks must not get a reply. */
@@ -439,7 +436,7 @@ final class SessionRequests {
             case KeeperRequest.AddWatch it -> it.path();
             default -> "";
         };
-        return path.isEmpty() ? Map.of() : Map.of("path", shortened(ZnodePaths.toText(path)));
+        return path.isEmpty() ? Map.of() : Map.of("path", shortened(Bytes.decodeUtf8(path)));
     }
 
     /** Removes the watches. The session stays. */

@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.tree;
 
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.model.LockName;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 record GateData(ZnodeTree tree, TreeUpdate update, KeyspaceQueues queues) {
     /** {@return the data of a gate that shows no value} */
     static String pseudonym(Participant other) {
-        return ZnodePaths.toBytes(GateValues.pseudonym(other));
+        return Bytes.encodeUtf8(GateValues.pseudonym(other));
     }
 
     /**
@@ -33,7 +34,7 @@ record GateData(ZnodeTree tree, TreeUpdate update, KeyspaceQueues queues) {
         if (gate == null || leader == null) {
             return;
         }
-        String value = ZnodePaths.toBytes(GateValues.of(leader, update.freeBytes()));
+        String value = Bytes.encodeUtf8(GateValues.of(leader, update.freeBytes()));
         boolean isAmbiguous =
                 leader.keyspace().equals(TreeKeyspace.ID) || value.equals(refused) || tree.mayWaitWith(lock, value);
         String data = isAmbiguous ? pseudonym(leader) : value;

@@ -11,7 +11,8 @@ final class KeeperFailure extends RuntimeException {
         this.error = error;
     }
 
-    static void unless(boolean condition, int error) {
+    /** Stops the request with an error unless the condition is true. */
+    static void require(boolean condition, int error) {
         if (!condition) {
             throw new KeeperFailure(error);
         }

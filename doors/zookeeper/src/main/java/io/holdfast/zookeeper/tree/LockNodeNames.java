@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.tree;
 
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;
 import io.holdfast.zookeeper.protocol.KeeperError;
@@ -59,7 +60,7 @@ final class LockNodeNames {
     /** {@return the path of a sequential node} */
     static String numbered(String prefix, long number) {
         // In ZooKeeper the number becomes negative, and recipes then take the newest node for the oldest.
-        KeeperFailure.unless(number <= Integer.MAX_VALUE, KeeperError.SYSTEM_ERROR);
+        KeeperFailure.require(number <= Integer.MAX_VALUE, KeeperError.SYSTEM_ERROR);
         String digits = Long.toString(number);
         return prefix + "0".repeat(DIGITS - digits.length()) + digits;
     }
@@ -71,13 +72,13 @@ final class LockNodeNames {
 
     /** {@return the lock with the name of a node; empty if that is no valid lock name} */
     static Optional<LockName> lockAt(String path) {
-        String name = ZnodePaths.toText(path.substring(1));
+        String name = Bytes.decodeUtf8(path.substring(1));
         return Bounds.name(name).isEmpty() ? Optional.of(new LockName(name)) : Optional.empty();
     }
 
     /** {@return the path that has the name of a lock} */
     static String pathOf(LockName lock) {
-        return "/" + ZnodePaths.toBytes(lock.value());
+        return "/" + Bytes.encodeUtf8(lock.value());
     }
 
     /**

@@ -1,12 +1,14 @@
 package io.holdfast.zookeeper.tree;
 
+import io.holdfast.core.keyspace.NamePrefixes;
 import io.holdfast.zookeeper.protocol.JuteReader;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
 import java.util.List;
 
 /**
- * The sender of a command, and the nodes that it can use. A path counts as the lock name after its first slash.
+ * The sender of a command, and the nodes that it can use. A path counts as the lock name after its first slash. All
+ * strings have one byte of UTF-8 in each character.
  *
  * @param caller the name of the sender; empty if it has no credentials
  * @param principal the principal for whose limits its locks count; empty if there is none
@@ -16,6 +18,9 @@ import java.util.List;
  */
 public record PathAccess(
         String caller, String principal, boolean isAdministrator, List<String> readable, List<String> writable) {
+
+    /** Counts for the budget of a command, so a change needs a new feature level. */
+    private static final int BYTES_PER_PREFIX = 16;
 
     void write(JuteWriter out) {
         out.addString(caller)
@@ -36,13 +41,10 @@ public record PathAccess(
 
     /** {@return the bytes that the checks of one operation compare at most, with a share for each prefix} */
     public int size() {
-        int size = caller.length() + principal.length();
-        for (List<String> prefixes : List.of(readable, writable)) {
-            for (String prefix : prefixes) {
-                size += 16 + prefix.length();
-            }
-        }
-        return size;
+        return caller.length()
+                + principal.length()
+                + NamePrefixes.cost(readable, BYTES_PER_PREFIX)
+                + NamePrefixes.cost(writable, BYTES_PER_PREFIX);
     }
 
     /** {@return whether it can read the data of a node} Curator reads ZooKeeper's configuration when it starts. */
@@ -75,7 +77,7 @@ public record PathAccess(
     }
 
     private boolean covers(List<String> prefixes, String path) {
-        return isAdministrator || prefixes.stream().anyMatch(prefix -> path.startsWith(prefix, 1));
+        return isAdministrator || NamePrefixes.cover(prefixes, path, 1);
     }
 
     private static boolean leadsTo(List<String> prefixes, String path) {

@@ -1,6 +1,6 @@
 package io.holdfast.zookeeper.tree;
 
-import static io.holdfast.zookeeper.tree.KeeperFailure.unless;
+import static io.holdfast.zookeeper.tree.KeeperFailure.require;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.zookeeper.protocol.JuteWriter;
@@ -25,13 +25,13 @@ record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget,
         JuteWriter out = new JuteWriter();
         switch (read.opCode()) {
             case OpCode.EXISTS -> {
-                unless(path.indexOf('\0') < 0, KeeperError.BAD_ARGUMENTS);
+                require(path.indexOf('\0') < 0, KeeperError.BAD_ARGUMENTS);
                 writeStat(find(path, access.canFind(path)), out);
             }
             case OpCode.GET_DATA -> {
                 // A cache reads the folder that it lists. The data of any other node is the value of another lock.
                 Znode node = open(path, access.canRead(path) || (hasClosedGates && access.canList(path)));
-                unless(access.canRead(path) || node.canHaveChildren(), KeeperError.NO_AUTH);
+                require(access.canRead(path) || node.canHaveChildren(), KeeperError.NO_AUTH);
                 charge(node.content().length());
                 writeStat(node, out.addString(node.content().data()));
             }
@@ -71,12 +71,12 @@ record TreeReads(ZnodeTree tree, long session, PathAccess access, Budget budget,
     /** Finds a node for a request that its ACL restricts. */
     private Znode open(String path, boolean isAllowed) {
         Znode node = find(path, isAllowed);
-        unless(access.passesAcl(node), KeeperError.NO_AUTH);
+        require(access.passesAcl(node), KeeperError.NO_AUTH);
         return node;
     }
 
     private Znode find(String path, boolean isAllowed) {
-        unless(isAllowed, KeeperError.NO_AUTH);
+        require(isAllowed, KeeperError.NO_AUTH);
         Znode node = tree.get(path);
         if (node == null) {
             throw new KeeperFailure(KeeperError.NO_NODE);

@@ -1,6 +1,7 @@
 package io.holdfast.zookeeper.tree;
 
-import static io.holdfast.zookeeper.tree.KeeperFailure.unless;
+import io.holdfast.core.model.Bytes;
+import static io.holdfast.zookeeper.tree.KeeperFailure.require;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.KeyspaceLocks;
@@ -84,7 +85,7 @@ final class TreeWrites {
         this.budget = budget;
         this.bytesBefore = tree.bytes();
         this.freeBytes = locks.freeBytes();
-        this.share = locks.share(ZnodePaths.toText(access.principal()));
+        this.share = locks.share(Bytes.decodeUtf8(access.principal()));
     }
 
     /** {@return the body of the reply} Throws {@link KeeperFailure}, and the caller then undoes the update. */
@@ -179,9 +180,9 @@ final class TreeWrites {
             case KeeperRequest.Delete it -> delete(it);
             case KeeperRequest.SetData it -> setData(it);
             case KeeperRequest.Check it -> {
-                unless(ZnodePaths.isValid(it.path()), KeeperError.BAD_ARGUMENTS);
+                require(ZnodePaths.isValid(it.path()), KeeperError.BAD_ARGUMENTS);
                 // A check shows no more than exists, and recipes check the folder of their permission.
-                unless(
+                require(
                         update.hasClosedGates() ? access.canFind(it.path()) : access.canRead(it.path()),
                         KeeperError.NO_AUTH);
                 yield withVersion(it.path(), it.version());
@@ -207,13 +208,13 @@ final class TreeWrites {
 
     private void checkFreeBytes(Use use) {
         long growth = tree.bytes() - bytesBefore + (long) REQUEST_BYTES * claims.newRequests();
-        unless(growth <= freeBytes && share.refusal(use, growth).isEmpty(), KeeperError.SYSTEM_ERROR);
+        require(growth <= freeBytes && share.refusal(use, growth).isEmpty(), KeeperError.SYSTEM_ERROR);
     }
 
     private Znode withVersion(String path, int version) {
         Znode node = find(path);
-        unless(access.passesAcl(node), KeeperError.NO_AUTH);
-        unless(version == -1 || version == node.content().version(), KeeperError.BAD_VERSION);
+        require(access.passesAcl(node), KeeperError.NO_AUTH);
+        require(version == -1 || version == node.content().version(), KeeperError.BAD_VERSION);
         return node;
     }
 
@@ -235,22 +236,22 @@ final class TreeWrites {
     }
 
     private Znode setData(KeeperRequest.SetData request) {
-        unless(ZnodePaths.isValid(request.path()), KeeperError.BAD_ARGUMENTS);
-        unless(access.canWrite(request.path()) && !isSystem(request.path()), KeeperError.NO_AUTH);
+        require(ZnodePaths.isValid(request.path()), KeeperError.BAD_ARGUMENTS);
+        require(access.canWrite(request.path()) && !isSystem(request.path()), KeeperError.NO_AUTH);
         Znode node = withVersion(request.path(), request.version());
-        unless(canChange(node), KeeperError.NO_AUTH);
+        require(canChange(node), KeeperError.NO_AUTH);
         claims.dataChanged(node);
         return update.setData(node, request.data());
     }
 
     private Znode delete(KeeperRequest.Delete request) {
         String path = request.path();
-        unless(hasParent(path) && !path.equals(ZnodePaths.ROOT) && !isSystem(path), KeeperError.BAD_ARGUMENTS);
-        unless(access.canWrite(path), KeeperError.NO_AUTH);
+        require(hasParent(path) && !path.equals(ZnodePaths.ROOT) && !isSystem(path), KeeperError.BAD_ARGUMENTS);
+        require(access.canWrite(path), KeeperError.NO_AUTH);
         Znode node = withVersion(path, request.version());
-        unless(access.passesAcl(find(ZnodePaths.parentOf(path))), KeeperError.NO_AUTH);
-        unless(node.children().count() == 0, KeeperError.NOT_EMPTY);
-        unless(canChange(node), KeeperError.NO_AUTH);
+        require(access.passesAcl(find(ZnodePaths.parentOf(path))), KeeperError.NO_AUTH);
+        require(node.children().count() == 0, KeeperError.NOT_EMPTY);
+        require(canChange(node), KeeperError.NO_AUTH);
         claims.delete(node);
         return node;
     }
@@ -264,32 +265,32 @@ final class TreeWrites {
     private Znode create(KeeperRequest.Create request) {
         int flags = request.flags();
         String prefix = request.path();
-        unless(flags >= 0 && flags <= LAST_WITH_TTL, KeeperError.BAD_ARGUMENTS);
-        unless(flags <= CONTAINER && request.opCode() != OpCode.CREATE_TTL, KeeperError.UNIMPLEMENTED);
-        unless(hasParent(prefix), KeeperError.BAD_ARGUMENTS);
-        unless(KeeperRequest.Grant.isOpen(request.acl()) || isOnlyForCaller(request.acl()), KeeperError.INVALID_ACL);
+        require(flags >= 0 && flags <= LAST_WITH_TTL, KeeperError.BAD_ARGUMENTS);
+        require(flags <= CONTAINER && request.opCode() != OpCode.CREATE_TTL, KeeperError.UNIMPLEMENTED);
+        require(hasParent(prefix), KeeperError.BAD_ARGUMENTS);
+        require(KeeperRequest.Grant.isOpen(request.acl()) || isOnlyForCaller(request.acl()), KeeperError.INVALID_ACL);
         boolean isEphemeral = (flags & EPHEMERAL) != 0;
         boolean isSequential = (flags & SEQUENTIAL) != 0;
         boolean isBare = !isEphemeral
                 && !isSequential
                 && (request.data() == null || request.data().isEmpty());
-        unless(access.canWrite(prefix) || (isBare && access.needsAsParent(prefix)), KeeperError.NO_AUTH);
+        require(access.canWrite(prefix) || (isBare && access.needsAsParent(prefix)), KeeperError.NO_AUTH);
 
         Znode parent = find(ZnodePaths.parentOf(prefix));
-        unless(access.passesAcl(parent), KeeperError.NO_AUTH);
+        require(access.passesAcl(parent), KeeperError.NO_AUTH);
         String path =
                 isSequential ? LockNodeNames.numbered(prefix, parent.children().created()) : prefix;
         if (!isMulti) {
             keepGateApartFrom(request);
         }
         checkNew(path);
-        unless(!isSystem(path), KeeperError.NO_AUTH);
-        unless(parent.canHaveChildren(), KeeperError.NO_CHILDREN_FOR_EPHEMERALS);
+        require(!isSystem(path), KeeperError.NO_AUTH);
+        require(parent.canHaveChildren(), KeeperError.NO_CHILDREN_FOR_EPHEMERALS);
         if (!isEphemeral) {
             Znode.Kind kind = flags == CONTAINER ? Znode.Kind.CONTAINER : Znode.Kind.PERSISTENT;
             return update.add(path, kind, 0, request.data(), null, creatorOf(request));
         }
-        unless(
+        require(
                 tree.ephemerals(session.id).size() < MAX_EPHEMERALS
                         && tree.ephemeralPathBytes(session.id) + path.length() <= MAX_EPHEMERAL_PATH_BYTES,
                 KeeperError.SYSTEM_ERROR);
@@ -328,8 +329,8 @@ final class TreeWrites {
     }
 
     private void checkNew(String path) {
-        unless(ZnodePaths.isValid(path), KeeperError.BAD_ARGUMENTS);
-        unless(tree.get(path) == null, KeeperError.NODE_EXISTS);
+        require(ZnodePaths.isValid(path), KeeperError.BAD_ARGUMENTS);
+        require(tree.get(path) == null, KeeperError.NODE_EXISTS);
     }
 
     private Znode addEphemeral(String path, KeeperRequest.Create request, Znode.@Nullable Claim claim) {
@@ -345,7 +346,7 @@ final class TreeWrites {
         if (lock == null) {
             return addEphemeral(path, request, null);
         }
-        unless(access.canWrite(lockPath), KeeperError.NO_AUTH);
+        require(access.canWrite(lockPath), KeeperError.NO_AUTH);
         HoldMode mode = LockNodeNames.isReader(prefix) ? HoldMode.SHARED : HoldMode.EXCLUSIVE;
         // The lock table does not know the earlier parts of a multi yet. A needless gate is deleted at the grant.
         Optional<KeyspaceQueues.Participant> ahead =
@@ -418,7 +419,7 @@ final class TreeWrites {
                     ? tree.existing(own).claim()
                     : null;
             if (claim != null && claim.token() != 0 && claim.lock().equals(lock)) {
-                unless(tree.claimedBy(claim.owner()).size() < MAX_NODES_PER_CLAIM, KeeperError.SYSTEM_ERROR);
+                require(tree.claimedBy(claim.owner()).size() < MAX_NODES_PER_CLAIM, KeeperError.SYSTEM_ERROR);
                 return claim;
             }
         }
@@ -426,8 +427,8 @@ final class TreeWrites {
     }
 
     private Znode.Claim newClaim(LockName lock, HoldMode mode) {
-        String principal = ZnodePaths.toText(access.principal());
-        unless(
+        String principal = Bytes.decodeUtf8(access.principal());
+        require(
                 claims.newRequests() < Bounds.MAX_SET
                         && locks.queues().refusal(lock, principal).isEmpty(),
                 KeeperError.SYSTEM_ERROR);
@@ -462,7 +463,7 @@ final class TreeWrites {
         // The id of an owner can release its locks. The rule for callers without a name remains for old log entries.
         String data = update.hasClosedGates() || !access.caller().isEmpty()
                 ? GateData.pseudonym(ahead)
-                : ZnodePaths.toBytes("holdfast:" + ahead.name());
+                : Bytes.encodeUtf8("holdfast:" + ahead.name());
         var unused = update.add(path, Znode.Kind.GATE, 0, data, claim, "");
     }
 }

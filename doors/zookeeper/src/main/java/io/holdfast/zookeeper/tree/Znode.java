@@ -1,5 +1,6 @@
 package io.holdfast.zookeeper.tree;
 
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.zookeeper.protocol.JuteReader;
@@ -175,14 +176,14 @@ record Znode(
                 .addLong(children.deleteAtNanos)
                 .addBoolean(claim != null);
         if (claim != null) {
-            out.addString(ZnodePaths.toBytes(claim.lock.value()))
+            out.addString(Bytes.encodeUtf8(claim.lock.value()))
                     .addString(claim.owner.id())
                     .addLong(claim.token);
         }
         if (format != FORMAT) {
             out.addString(creator);
         }
-        return (principal.isEmpty() ? out : out.addString(ZnodePaths.toBytes(principal))).toString();
+        return (principal.isEmpty() ? out : out.addString(Bytes.encodeUtf8(principal))).toString();
     }
 
     static Znode decode(String path, String record) {
@@ -202,13 +203,13 @@ record Znode(
                 new Children(in.readLong(), in.readInt(), in.readLong(), in.readLong()),
                 in.readBoolean()
                         ? new Claim(
-                                new LockName(ZnodePaths.toText(in.readString())),
+                                new LockName(Bytes.decodeUtf8(in.readString())),
                                 new LeaseOwner.OneShot(in.readString()),
                                 in.readLong())
                         : null,
                 format == FORMAT ? "" : in.readString(),
                 format == FORMAT_WITH_PRINCIPAL
-                        ? ZnodePaths.toText(in.readString()).intern()
+                        ? Bytes.decodeUtf8(in.readString()).intern()
                         : "");
     }
 }

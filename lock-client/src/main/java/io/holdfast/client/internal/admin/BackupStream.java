@@ -1,5 +1,6 @@
 package io.holdfast.client.internal.admin;
 
+import java.util.function.BiConsumer;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.BackupInfo;
@@ -30,7 +31,7 @@ public final class BackupStream {
 
     private final String endpoint;
     private final OutputStream out;
-    private final ClusterAdmin.Progress progress;
+    private final BiConsumer<Long, Long> progress;
     private final MessageDigest digest;
     private @Nullable BackupFacts facts;
     private long bytes;
@@ -40,8 +41,9 @@ public final class BackupStream {
      *
      * @param endpoint the node, for error messages
      * @param out receives the file
+     * @param progress receives the bytes so far, and the size of the whole backup before compression
      */
-    public BackupStream(String endpoint, OutputStream out, ClusterAdmin.Progress progress) {
+    public BackupStream(String endpoint, OutputStream out, BiConsumer<Long, Long> progress) {
         this.endpoint = endpoint;
         this.out = out;
         this.progress = progress;
@@ -90,7 +92,7 @@ public final class BackupStream {
             digest.update(part.getData().asReadOnlyByteBuffer());
             part.getData().writeTo(out);
             bytes += part.getData().size();
-            progress.received(bytes, facts.getContentBytes());
+            progress.accept(bytes, facts.getContentBytes());
         } else {
             throw incomplete("the node sent something that is not a backup");
         }

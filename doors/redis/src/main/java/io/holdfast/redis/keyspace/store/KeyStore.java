@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Holds the keys with their indexes and sizes, and writes and reads the snapshot records of the whole keyspace. */
 public final class KeyStore {
-    /** How the ids of snapshot records begin. */
+    /** The prefix of the id of the snapshot record of a key. */
     private static final String KEY_RECORD = "key:";
 
     private static final String REVISION_RECORD = "revision";
@@ -166,7 +166,7 @@ public final class KeyStore {
         SortedMap<String, Optional<String>> changes = new TreeMap<>();
         dirty.forEach(id -> changes.put(id, record(id)));
         dirtyKeys.drain(name -> changes.put(KEY_RECORD + name, record(KEY_RECORD + name)));
-        waiters.takeChangedIds().forEach(id -> changes.put(id, record(id)));
+        waiters.drainChanges(id -> changes.put(id, record(id)));
         dirty.clear();
         return changes;
     }

@@ -1,5 +1,7 @@
 package io.holdfast.redis.keyspace.store;
 
+import java.util.function.Consumer;
+import io.holdfast.core.keyspace.UnsavedRecords;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -17,7 +19,7 @@ import java.util.stream.Stream;
  * does not come in time is removed, so that a node that has died delays the others only briefly.
  */
 public final class ListWaiters {
-    /** How the ids of snapshot records begin. */
+    /** The prefix of the id of the snapshot record of a waiter. */
     static final String RECORD = "wait:";
 
     /** How long a place lasts unless its node renews it, in ms. */
@@ -61,8 +63,7 @@ public final class ListWaiters {
             .thenComparingLong(Place::ticket)
             .thenComparing(Place::id));
 
-    /** Waiters that have changed since the last snapshot, and whether it contains them. */
-    private final Map<String, Boolean> dirty = new TreeMap<>();
+    private final UnsavedRecords<String> unsaved = new UnsavedRecords<>(String::length);
 
     private long heapBytes;
 
@@ -90,7 +91,7 @@ public final class ListWaiters {
     public void put(Waiter waiter) {
         remove(waiter.id);
         add(waiter);
-        dirty.putIfAbsent(waiter.id, false);
+        unsaved.changed(waiter.id, false);
     }
 
     private void add(Waiter waiter) {
@@ -109,9 +110,7 @@ public final class ListWaiters {
         byDeadline.remove(waiter);
         waiter.names.forEach(name -> places.remove(new Place(waiter.type, name, waiter.ticket, id)));
         heapBytes -= waiter.heapBytes();
-        if (!dirty.remove(id, false)) {
-            dirty.put(id, true);
-        }
+        unsaved.deleted(id);
         return waiter.names;
     }
 
@@ -124,7 +123,7 @@ public final class ListWaiters {
             byDeadline.remove(waiter);
             byDeadline.add(called);
             byId.put(waiter.id, called);
-            dirty.putIfAbsent(waiter.id, true);
+            unsaved.changed(waiter.id, true);
         }
         return id;
     }
@@ -149,14 +148,12 @@ public final class ListWaiters {
     }
 
     int changeCount() {
-        return dirty.size();
+        return unsaved.size();
     }
 
-    /** {@return the ids of the snapshot records that have changed since the last call} */
-    List<String> takeChangedIds() {
-        List<String> ids = dirty.keySet().stream().map(id -> RECORD + id).toList();
-        dirty.clear();
-        return ids;
+    /** Passes on the ids of the snapshot records that have changed since the last call. */
+    void drainChanges(Consumer<String> recordIds) {
+        unsaved.drain(id -> recordIds.accept(RECORD + id));
     }
 
     /** {@return the ids of all snapshot records, in order} */
