@@ -45,14 +45,14 @@ public final class BlockingCommands {
      * @param take takes from a key that exists
      */
     private record Pop(
-            List<String> keys, boolean isSorted, long timeoutMillis, BiFunction<Keyspace, String, RedisReply> take) {
+            List<String> keys, boolean isSorted, long timeoutMillis, BiFunction<RedisRequest, String, RedisReply> take) {
         String type() {
             return isSorted ? "zset" : "list";
         }
 
-        boolean finds(Keyspace keyspace, String key) {
+        boolean finds(RedisRequest request, String key) {
             Class<? extends StoredValue> type = isSorted ? StoredValue.SortedSet.class : Sequence.class;
-            return keyspace.read(key, type) != null;
+            return request.read(key, type) != null;
         }
     }
 
@@ -67,8 +67,8 @@ public final class BlockingCommands {
         CommandTable.add(commands, "blmpop", -5, Kind.WRITE, 0, 0, BlockingCommands::takeNow);
         CommandTable.add(commands, "lmpop", -4, Kind.WRITE, 0, 0, BlockingCommands::takeNow);
         CommandTable.add(commands, WAIT, -6, Kind.GROW, 0, 0, BlockingCommands::takeOrWait);
-        CommandTable.add(commands, LEAVE, 2, Kind.WRITE, 0, 0, (keyspace, arguments) -> {
-            keyspace.endWait(arguments.get(1));
+        CommandTable.add(commands, LEAVE, 2, Kind.WRITE, 0, 0, (request, arguments) -> {
+            request.endWait(arguments.get(1));
             return RedisReply.OK;
         });
     }
@@ -98,14 +98,14 @@ public final class BlockingCommands {
                         keys,
                         false,
                         timeout(command.getLast()),
-                        (keyspace, key) -> RedisReply.strings(List.of(
+                        (request, key) -> RedisReply.strings(List.of(
                                 key,
-                                ListCommands.take(keyspace, key, name.equals("blpop"), 1)
+                                ListCommands.take(request, key, name.equals("blpop"), 1)
                                         .getFirst())));
             case "bzpopmin", "bzpopmax" ->
-                new Pop(keys, true, timeout(command.getLast()), (keyspace, key) -> {
+                new Pop(keys, true, timeout(command.getLast()), (request, key) -> {
                     RedisReply popped =
-                            SortedSetCommands.pop(keyspace, List.of(name.substring(1), key), name.equals("bzpopmax"));
+                            SortedSetCommands.pop(request, List.of(name.substring(1), key), name.equals("bzpopmax"));
                     List<RedisReply> items = new ArrayList<>(List.of(new RedisReply.Bulk(key)));
                     items.addAll(((RedisReply.Array) popped).items());
                     return new RedisReply.Array(items);
@@ -117,7 +117,7 @@ public final class BlockingCommands {
                         keys.subList(0, 1),
                         false,
                         timeout(command.getLast()),
-                        (keyspace, key) -> ListCommands.move(keyspace, key, command.get(2), fromLeft, toLeft));
+                        (request, key) -> ListCommands.move(request, key, command.get(2), fromLeft, toLeft));
             }
             default -> parseMultiplePop(command, name.equals("blmpop") ? 2 : 1);
         };
@@ -145,9 +145,9 @@ public final class BlockingCommands {
                 command.subList(countIndex + 1, side),
                 false,
                 countIndex == 2 ? timeout(command.get(1)) : 0,
-                (keyspace, key) -> new RedisReply.Array(List.of(
+                (request, key) -> new RedisReply.Array(List.of(
                         new RedisReply.Bulk(key),
-                        RedisReply.strings(ListCommands.take(keyspace, key, isLeft, count)))));
+                        RedisReply.strings(ListCommands.take(request, key, isLeft, count)))));
     }
 
     private static long timeout(String argument) {
@@ -165,17 +165,17 @@ public final class BlockingCommands {
         return List.of("blmove", "brpoplpush").contains(CommandTable.lowerCase(command.getFirst()));
     }
 
-    private static RedisReply takeNow(Keyspace keyspace, List<String> command) {
+    private static RedisReply takeNow(RedisRequest request, List<String> command) {
         Pop pop = parse(command);
         for (String key : pop.keys) {
-            if (pop.finds(keyspace, key)) {
-                return pop.take.apply(keyspace, key);
+            if (pop.finds(request, key)) {
+                return pop.take.apply(request, key);
             }
         }
         return isMove(command) ? RedisReply.NULL : RedisReply.NULL_ARRAY;
     }
 
-    private static RedisReply takeOrWait(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply takeOrWait(RedisRequest request, List<String> arguments) {
         String id = arguments.get(1);
         long ticket = integerArgument(arguments.get(2));
         List<String> command = arguments.subList(3, arguments.size());
@@ -186,35 +186,35 @@ public final class BlockingCommands {
             throw new CommandException(
                     "ERR a blocking command can wait for at most " + MAX_KEYS + " keys, not " + pop.keys.size());
         }
-        keyspace.budget().chargeWork((long) WORK_PER_PLACE * pop.keys.size());
+        request.budget().chargeWork((long) WORK_PER_PLACE * pop.keys.size());
         boolean isWaiting = false;
         try {
             // Nothing is taken unless the client can use all keys.
-            (isMove(command) ? command.subList(1, 3) : pop.keys).forEach(keyspace::exists);
+            (isMove(command) ? command.subList(1, 3) : pop.keys).forEach(request::exists);
             for (String key : pop.keys) {
                 // As in Redis, a key of another type is an error only before the client waits.
                 boolean hasElement = ticket == 0
-                        ? pop.finds(keyspace, key)
-                        : keyspace.type(key).equals(pop.type());
+                        ? pop.finds(request, key)
+                        : request.type(key).equals(pop.type());
                 if (hasElement
-                        && keyspace.store.waiters.isFirst(
-                                pop.type(), keyspace.nameOf(key), ticket == 0 ? Long.MAX_VALUE : ticket)) {
-                    return pop.take.apply(keyspace, key);
+                        && request.store.waiters.isFirst(
+                                pop.type(), request.nameOf(key), ticket == 0 ? Long.MAX_VALUE : ticket)) {
+                    return pop.take.apply(request, key);
                 }
             }
-            long revision = keyspace.store.nextRevision();
+            long revision = request.store.nextRevision();
             ListWaiters.Waiter waiter = new ListWaiters.Waiter(
                     id,
                     ticket == 0 ? revision : ticket,
-                    keyspace.nowMillis() + ListWaiters.LEASE_MILLIS,
+                    request.nowMillis() + ListWaiters.LEASE_MILLIS,
                     pop.type(),
-                    pop.keys.stream().map(keyspace::nameOf).toList());
-            keyspace.beginWait(waiter);
+                    pop.keys.stream().map(request::nameOf).toList());
+            request.beginWait(waiter);
             isWaiting = true;
             return new RedisReply.Int(waiter.ticket());
         } finally {
             if (!isWaiting) {
-                keyspace.endWait(id);
+                request.endWait(id);
             }
         }
     }

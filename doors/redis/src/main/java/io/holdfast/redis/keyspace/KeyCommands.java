@@ -28,14 +28,14 @@ final class KeyCommands {
         CommandTable.add(commands, "del", -2, Kind.WRITE, 1, -1, KeyCommands::delete);
         CommandTable.add(commands, "unlink", -2, Kind.WRITE, 1, -1, KeyCommands::delete);
         CommandTable.add(
-                commands, "exists", -2, Kind.READ, 1, -1, (keyspace, arguments) -> count(arguments, keyspace::exists));
+                commands, "exists", -2, Kind.READ, 1, -1, (request, arguments) -> count(arguments, request::exists));
         CommandTable.add(commands, "type", 2, Kind.READ, KeyCommands::type);
         CommandTable.add(
-                commands, "expire", -3, Kind.WRITE, (keyspace, arguments) -> expire(keyspace, arguments, 1000));
-        CommandTable.add(commands, "pexpire", -3, Kind.WRITE, (keyspace, arguments) -> expire(keyspace, arguments, 1));
+                commands, "expire", -3, Kind.WRITE, (request, arguments) -> expire(request, arguments, 1000));
+        CommandTable.add(commands, "pexpire", -3, Kind.WRITE, (request, arguments) -> expire(request, arguments, 1));
         CommandTable.add(commands, "persist", 2, Kind.WRITE, KeyCommands::persist);
-        CommandTable.add(commands, "ttl", 2, Kind.READ, (keyspace, arguments) -> {
-            long millis = remainingMillis(keyspace, arguments.get(1));
+        CommandTable.add(commands, "ttl", 2, Kind.READ, (request, arguments) -> {
+            long millis = remainingMillis(request, arguments.get(1));
             return new RedisReply.Int(millis < 0 ? millis : (millis + 500) / 1000);
         });
         CommandTable.add(
@@ -43,14 +43,14 @@ final class KeyCommands {
                 "pttl",
                 2,
                 Kind.READ,
-                (keyspace, arguments) -> new RedisReply.Int(remainingMillis(keyspace, arguments.get(1))));
+                (request, arguments) -> new RedisReply.Int(remainingMillis(request, arguments.get(1))));
         CommandTable.add(commands, "keys", 2, Kind.READ, 0, 0, KeyCommands::keys);
         CommandTable.add(commands, "scan", -2, Kind.READ, 0, 0, KeyCommands::scan);
         CommandTable.add(
-                commands, "dbsize", 1, Kind.READ, 0, 0, (keyspace, arguments) -> new RedisReply.Int(keyspace.size()));
+                commands, "dbsize", 1, Kind.READ, 0, 0, (request, arguments) -> new RedisReply.Int(request.size()));
         CommandTable.add(commands, "ping", -1, Kind.READ, 0, 0, KeyCommands::ping);
         CommandTable.add(
-                commands, "echo", 2, Kind.READ, 0, 0, (keyspace, arguments) -> new RedisReply.Bulk(arguments.get(1)));
+                commands, "echo", 2, Kind.READ, 0, 0, (request, arguments) -> new RedisReply.Bulk(arguments.get(1)));
         CommandTable.add(commands, "publish", 3, Kind.WRITE, 0, 0, KeyCommands::publish);
         CommandTable.add(commands, "spublish", 3, Kind.WRITE, 0, 0, KeyCommands::publish);
     }
@@ -58,11 +58,11 @@ final class KeyCommands {
     /** Adds the commands of feature level 6. */
     static void addLaterTo(Map<String, RedisCommand> commands) {
         CommandTable.add(
-                commands, "expireat", -3, Kind.WRITE, (keyspace, arguments) -> expire(keyspace, arguments, 1000));
+                commands, "expireat", -3, Kind.WRITE, (request, arguments) -> expire(request, arguments, 1000));
         CommandTable.add(
-                commands, "pexpireat", -3, Kind.WRITE, (keyspace, arguments) -> expire(keyspace, arguments, 1));
-        CommandTable.add(commands, "expiretime", 2, Kind.READ, (keyspace, arguments) -> {
-            long millis = endMillis(keyspace, arguments.get(1));
+                commands, "pexpireat", -3, Kind.WRITE, (request, arguments) -> expire(request, arguments, 1));
+        CommandTable.add(commands, "expiretime", 2, Kind.READ, (request, arguments) -> {
+            long millis = endMillis(request, arguments.get(1));
             return new RedisReply.Int(millis < 0 ? millis : millis / 1000 + (millis % 1000 >= 500 ? 1 : 0));
         });
         CommandTable.add(
@@ -70,13 +70,13 @@ final class KeyCommands {
                 "pexpiretime",
                 2,
                 Kind.READ,
-                (keyspace, arguments) -> new RedisReply.Int(endMillis(keyspace, arguments.get(1))));
-        CommandTable.add(commands, "time", 1, Kind.READ, 0, 0, (keyspace, arguments) -> {
-            long millis = keyspace.wallTimeMillis();
+                (request, arguments) -> new RedisReply.Int(endMillis(request, arguments.get(1))));
+        CommandTable.add(commands, "time", 1, Kind.READ, 0, 0, (request, arguments) -> {
+            long millis = request.wallTimeMillis();
             return RedisReply.strings(List.of(Long.toString(millis / 1000), Long.toString(millis % 1000 * 1000)));
         });
-        CommandTable.add(commands, "select", 2, Kind.READ, 0, 0, (keyspace, arguments) -> {
-            keyspace.select(Databases.parse(arguments.get(1)));
+        CommandTable.add(commands, "select", 2, Kind.READ, 0, 0, (request, arguments) -> {
+            request.select(Databases.parse(arguments.get(1)));
             return RedisReply.OK;
         });
         CommandTable.add(commands, "move", 3, Kind.GROW, KeyCommands::move);
@@ -85,49 +85,49 @@ final class KeyCommands {
                 "hscan",
                 -3,
                 Kind.READ,
-                (keyspace, arguments) -> scanValue(keyspace, arguments, StoredValue.Hash.class));
+                (request, arguments) -> scanValue(request, arguments, StoredValue.Hash.class));
         CommandTable.add(
                 commands,
                 "sscan",
                 -3,
                 Kind.READ,
-                (keyspace, arguments) -> scanValue(keyspace, arguments, StoredValue.PlainSet.class));
+                (request, arguments) -> scanValue(request, arguments, StoredValue.PlainSet.class));
         CommandTable.add(
                 commands,
                 "zscan",
                 -3,
                 Kind.READ,
-                (keyspace, arguments) -> scanValue(keyspace, arguments, StoredValue.SortedSet.class));
+                (request, arguments) -> scanValue(request, arguments, StoredValue.SortedSet.class));
     }
 
     /** Moves a key to another database. There it is another lock, with a new token. */
-    private static RedisReply move(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply move(RedisRequest request, List<String> arguments) {
         String key = arguments.get(1);
-        int source = keyspace.database();
+        int source = request.database();
         int target = Databases.parse(arguments.get(2));
         if (target == source) {
             throw new CommandException("ERR source and destination objects are the same");
         }
-        StoredValue value = keyspace.read(key, StoredValue.class);
+        StoredValue value = request.read(key, StoredValue.class);
         if (value == null) {
             return RedisReply.of(false);
         }
-        long deadline = keyspace.deadlineMillis(key).orElseThrow();
-        long timeOfDay = keyspace.timeOfDayMillis(key);
+        long deadline = request.deadlineMillis(key).orElseThrow();
+        long timeOfDay = request.timeOfDayMillis(key);
         try {
-            keyspace.select(target);
-            if (keyspace.exists(key)) {
+            request.select(target);
+            if (request.exists(key)) {
                 return RedisReply.of(false);
             }
-            keyspace.set(key, keyspace.copy(value), deadline);
-            keyspace.noteTimeOfDay(key, timeOfDay);
-            keyspace.select(source);
-            keyspace.delete(key, 'g', "move_from");
-            keyspace.select(target);
-            keyspace.announce('g', "move_to", key);
+            request.set(key, request.copy(value), deadline);
+            request.noteTimeOfDay(key, timeOfDay);
+            request.select(source);
+            request.delete(key, 'g', "move_from");
+            request.select(target);
+            request.announce('g', "move_to", key);
             return RedisReply.of(true);
         } finally {
-            keyspace.select(source);
+            request.select(source);
         }
     }
 
@@ -141,16 +141,16 @@ final class KeyCommands {
         return new RedisReply.Int(count);
     }
 
-    private static RedisReply delete(Keyspace keyspace, List<String> arguments) {
-        keyspace.checkAll(arguments, 1, false);
-        return count(arguments, keyspace::delete);
+    private static RedisReply delete(RedisRequest request, List<String> arguments) {
+        request.checkAll(arguments, 1, false);
+        return count(arguments, request::delete);
     }
 
-    private static RedisReply type(Keyspace keyspace, List<String> arguments) {
-        return new RedisReply.Status(keyspace.type(arguments.get(1)));
+    private static RedisReply type(RedisRequest request, List<String> arguments) {
+        return new RedisReply.Status(request.type(arguments.get(1)));
     }
 
-    private static RedisReply expire(Keyspace keyspace, List<String> arguments, long unitMillis) {
+    private static RedisReply expire(RedisRequest request, List<String> arguments, long unitMillis) {
         boolean nx = false;
         boolean xx = false;
         boolean gt = false;
@@ -173,69 +173,69 @@ final class KeyCommands {
         String command = CommandTable.lowerCase(arguments.getFirst());
         boolean isTimeOfDay = command.endsWith("at");
         long time = integerArgument(arguments.get(2));
-        long latest = isTimeOfDay ? Long.MAX_VALUE : KeyHolds.NO_DEADLINE - 1 - keyspace.nowMillis();
+        long latest = isTimeOfDay ? Long.MAX_VALUE : KeyHolds.NO_DEADLINE - 1 - request.nowMillis();
         if (time > latest / unitMillis || time < Long.MIN_VALUE / unitMillis) {
             throw invalidTime(command);
         }
         String key = arguments.get(1);
         long millis = time * unitMillis;
-        long deadline = isTimeOfDay ? keyspace.deadlineAt(millis) : keyspace.nowMillis() + millis;
-        OptionalLong current = keyspace.deadlineMillis(key);
+        long deadline = isTimeOfDay ? request.deadlineAt(millis) : request.nowMillis() + millis;
+        OptionalLong current = request.deadlineMillis(key);
         if (current.isEmpty()) {
             return RedisReply.of(false);
         }
         boolean expires = current.getAsLong() != KeyHolds.NO_DEADLINE;
         // Times of day are compared as the clients gave them, because the two clocks do not advance in step.
         int order = isTimeOfDay && expires
-                ? Long.compare(millis, endMillis(keyspace, key))
+                ? Long.compare(millis, endMillis(request, key))
                 : Long.compare(deadline, current.getAsLong());
         if ((nx && expires)
                 || (xx && !expires)
                 || (gt && order <= 0)
                 || (lt && order >= 0)
-                || !keyspace.setDeadline(key, deadline)) {
+                || !request.setDeadline(key, deadline)) {
             return RedisReply.of(false);
         }
-        keyspace.noteTimeOfDay(key, isTimeOfDay ? millis : 0);
+        request.noteTimeOfDay(key, isTimeOfDay ? millis : 0);
         return RedisReply.of(true);
     }
 
     /** {@return the time of day at which a key ends, in ms since 1970; negative as for {@code PTTL}} */
-    private static long endMillis(Keyspace keyspace, String key) {
-        long rest = remainingMillis(keyspace, key);
+    private static long endMillis(RedisRequest request, String key) {
+        long rest = remainingMillis(request, key);
         if (rest < 0) {
             return rest;
         }
-        long given = keyspace.timeOfDayMillis(key);
-        return given > 0 ? given : rest + Math.min(keyspace.wallTimeMillis(), Long.MAX_VALUE - rest);
+        long given = request.timeOfDayMillis(key);
+        return given > 0 ? given : rest + Math.min(request.wallTimeMillis(), Long.MAX_VALUE - rest);
     }
 
     static CommandException invalidTime(String command) {
         return new CommandException("ERR invalid expire time in '" + command + "' command");
     }
 
-    static RedisReply persist(Keyspace keyspace, List<String> arguments) {
-        OptionalLong deadline = keyspace.deadlineMillis(arguments.get(1));
+    static RedisReply persist(RedisRequest request, List<String> arguments) {
+        OptionalLong deadline = request.deadlineMillis(arguments.get(1));
         return RedisReply.of(deadline.isPresent()
                 && deadline.getAsLong() != KeyHolds.NO_DEADLINE
-                && keyspace.setDeadline(arguments.get(1), KeyHolds.NO_DEADLINE));
+                && request.setDeadline(arguments.get(1), KeyHolds.NO_DEADLINE));
     }
 
-    private static long remainingMillis(Keyspace keyspace, String name) {
-        OptionalLong deadline = keyspace.deadlineMillis(name);
+    private static long remainingMillis(RedisRequest request, String name) {
+        OptionalLong deadline = request.deadlineMillis(name);
         if (deadline.isEmpty()) {
             return -2;
         }
-        return deadline.getAsLong() == KeyHolds.NO_DEADLINE ? -1 : deadline.getAsLong() - keyspace.nowMillis();
+        return deadline.getAsLong() == KeyHolds.NO_DEADLINE ? -1 : deadline.getAsLong() - request.nowMillis();
     }
 
-    private static RedisReply keys(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply keys(RedisRequest request, List<String> arguments) {
         TreeSet<String> found = new TreeSet<>();
-        for (StoredKey key : keyspace.keysFrom(0)) {
-            if (GlobPattern.matches(arguments.get(1), keyspace.keyOf(key), keyspace.budget())) {
-                found.add(keyspace.keyOf(key));
-                if (found.size() > keyspace.limits.maxKeysReply()) {
-                    throw new CommandException("ERR more than " + keyspace.limits.maxKeysReply()
+        for (StoredKey key : request.keysFrom(0)) {
+            if (GlobPattern.matches(arguments.get(1), request.keyOf(key), request.budget())) {
+                found.add(request.keyOf(key));
+                if (found.size() > request.limits.maxKeysReply()) {
+                    throw new CommandException("ERR more than " + request.limits.maxKeysReply()
                             + " keys match; use SCAN instead of KEYS");
                 }
             }
@@ -244,22 +244,22 @@ final class KeyCommands {
     }
 
     /** The cursor is the fencing token at which the next call begins, so a key that stays is listed exactly once. */
-    private static RedisReply scan(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply scan(RedisRequest request, List<String> arguments) {
         long cursor = cursor(arguments.get(1));
         ScanOptions options = ScanOptions.of(arguments.subList(2, arguments.size()), true);
-        long most = Math.min(options.count, keyspace.limits.maxKeysReply());
+        long most = Math.min(options.count, request.limits.maxKeysReply());
 
         long next = 0;
         List<String> found = new ArrayList<>();
         long looked = 0;
-        for (StoredKey key : keyspace.keysFrom(cursor < 0 ? Long.MAX_VALUE : cursor)) {
+        for (StoredKey key : request.keysFrom(cursor < 0 ? Long.MAX_VALUE : cursor)) {
             if (looked++ == most) {
                 next = key.token;
                 break;
             }
-            if (GlobPattern.matches(options.pattern, keyspace.keyOf(key), keyspace.budget())
+            if (GlobPattern.matches(options.pattern, request.keyOf(key), request.budget())
                     && (options.type.isEmpty() || options.type.equals(key.value.type()))) {
-                found.add(keyspace.keyOf(key));
+                found.add(request.keyOf(key));
             }
         }
         return new RedisReply.Array(List.of(new RedisReply.Bulk(Long.toString(next)), RedisReply.strings(found)));
@@ -293,14 +293,14 @@ final class KeyCommands {
     }
 
     /** Returns all matching elements of a value in one call, as Redis does for a small one. */
-    private static RedisReply scanValue(Keyspace keyspace, List<String> arguments, Class<? extends StoredValue> type) {
+    private static RedisReply scanValue(RedisRequest request, List<String> arguments, Class<? extends StoredValue> type) {
         cursor(arguments.get(2));
-        StoredValue value = keyspace.read(arguments.get(1), type);
+        StoredValue value = request.read(arguments.get(1), type);
         List<String> found = new ArrayList<>();
         if (value != null) {
             String pattern = ScanOptions.of(arguments.subList(3, arguments.size()), false).pattern;
-            Predicate<String> matches = name -> GlobPattern.matches(pattern, name, keyspace.budget());
-            keyspace.chargeElements(2L * value.size());
+            Predicate<String> matches = name -> GlobPattern.matches(pattern, name, request.budget());
+            request.chargeElements(2L * value.size());
             if (value instanceof StoredValue.Hash hash) {
                 hash.fields.entrySet().stream()
                         .filter(it -> matches.test(it.getKey()))
@@ -309,7 +309,7 @@ final class KeyCommands {
                 set.members.stream().filter(matches).forEach(found::add);
             } else if (value instanceof StoredValue.SortedSet set) {
                 set.members.stream().filter(it -> matches.test(it.name())).forEach(it -> {
-                    keyspace.budget().chargeWork(RedisNumbers.isSmallInteger(it.score()) ? 1 : WORK_PER_DECIMAL);
+                    request.budget().chargeWork(RedisNumbers.isSmallInteger(it.score()) ? 1 : WORK_PER_DECIMAL);
                     found.addAll(List.of(it.name(), RedisNumbers.text(it.score(), 17)));
                 });
             }
@@ -317,7 +317,7 @@ final class KeyCommands {
         return new RedisReply.Array(List.of(new RedisReply.Bulk("0"), RedisReply.strings(found)));
     }
 
-    private static RedisReply ping(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply ping(RedisRequest request, List<String> arguments) {
         return switch (arguments.size()) {
             case 1 -> new RedisReply.Status("PONG");
             case 2 -> new RedisReply.Bulk(arguments.get(1));
@@ -326,8 +326,8 @@ final class KeyCommands {
     }
 
     /** Publishes a message. The reply is 0, because subscribers are not replicated state; the server counts them. */
-    private static RedisReply publish(Keyspace keyspace, List<String> arguments) {
-        keyspace.publish(arguments.get(1), arguments.get(2));
+    private static RedisReply publish(RedisRequest request, List<String> arguments) {
+        request.publish(arguments.get(1), arguments.get(2));
         return new RedisReply.Int(0);
     }
 }

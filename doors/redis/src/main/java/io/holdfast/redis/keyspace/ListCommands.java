@@ -16,54 +16,54 @@ final class ListCommands {
     private ListCommands() {}
 
     static void addTo(Map<String, RedisCommand> commands) {
-        CommandTable.add(commands, "lpush", -3, Kind.GROW, (keyspace, arguments) -> push(keyspace, arguments, true));
-        CommandTable.add(commands, "rpush", -3, Kind.GROW, (keyspace, arguments) -> push(keyspace, arguments, false));
+        CommandTable.add(commands, "lpush", -3, Kind.GROW, (request, arguments) -> push(request, arguments, true));
+        CommandTable.add(commands, "rpush", -3, Kind.GROW, (request, arguments) -> push(request, arguments, false));
         CommandTable.add(
                 commands,
                 "lpushx",
                 -3,
                 Kind.GROW,
-                (keyspace, arguments) ->
-                        items(keyspace, arguments).isEmpty() ? new RedisReply.Int(0) : push(keyspace, arguments, true));
+                (request, arguments) ->
+                        items(request, arguments).isEmpty() ? new RedisReply.Int(0) : push(request, arguments, true));
         CommandTable.add(
                 commands,
                 "rpushx",
                 -3,
                 Kind.GROW,
-                (keyspace, arguments) -> items(keyspace, arguments).isEmpty()
+                (request, arguments) -> items(request, arguments).isEmpty()
                         ? new RedisReply.Int(0)
-                        : push(keyspace, arguments, false));
-        CommandTable.add(commands, "lpop", -2, Kind.WRITE, (keyspace, arguments) -> pop(keyspace, arguments, true));
-        CommandTable.add(commands, "rpop", -2, Kind.WRITE, (keyspace, arguments) -> pop(keyspace, arguments, false));
+                        : push(request, arguments, false));
+        CommandTable.add(commands, "lpop", -2, Kind.WRITE, (request, arguments) -> pop(request, arguments, true));
+        CommandTable.add(commands, "rpop", -2, Kind.WRITE, (request, arguments) -> pop(request, arguments, false));
         CommandTable.add(
                 commands,
                 "llen",
                 2,
                 Kind.READ,
-                (keyspace, arguments) ->
-                        new RedisReply.Int(items(keyspace, arguments).size()));
+                (request, arguments) ->
+                        new RedisReply.Int(items(request, arguments).size()));
         CommandTable.add(commands, "lindex", 3, Kind.READ, ListCommands::index);
-        CommandTable.add(commands, "lrange", 4, Kind.READ, (keyspace, arguments) -> {
+        CommandTable.add(commands, "lrange", 4, Kind.READ, (request, arguments) -> {
             long start = integerArgument(arguments.get(2));
             long end = integerArgument(arguments.get(3));
-            List<String> items = items(keyspace, arguments);
+            List<String> items = items(request, arguments);
             IndexRange range = IndexRange.of(start, end, items.size());
-            keyspace.chargeElements(range.to - range.from);
+            request.chargeElements(range.to - range.from);
             return RedisReply.strings(items.subList(range.from, range.to));
         });
         CommandTable.add(commands, "lset", 4, Kind.GROW, ListCommands::set);
         CommandTable.add(commands, "lrem", 4, Kind.WRITE, ListCommands::removeEqual);
-        CommandTable.add(commands, "ltrim", 4, Kind.WRITE, (keyspace, arguments) -> {
+        CommandTable.add(commands, "ltrim", 4, Kind.WRITE, (request, arguments) -> {
             long start = integerArgument(arguments.get(2));
             long end = integerArgument(arguments.get(3));
-            int size = items(keyspace, arguments).size();
+            int size = items(request, arguments).size();
             IndexRange range = IndexRange.of(start, end, size);
             if (size > 0) {
-                keyspace.budget().chargeWork(size - (range.to - range.from) + range.to / 16L);
-                Sequence list = keyspace.write(arguments.get(1), Sequence.class, Sequence::new);
+                request.budget().chargeWork(size - (range.to - range.from) + range.to / 16L);
+                Sequence list = request.write(arguments.get(1), Sequence.class, Sequence::new);
                 list.removeRange(range.to, size);
                 list.removeRange(0, range.from);
-                keyspace.announce('l', "ltrim", arguments.get(1));
+                request.announce('l', "ltrim", arguments.get(1));
             }
             return RedisReply.OK;
         });
@@ -78,8 +78,8 @@ final class ListCommands {
                 Kind.GROW,
                 1,
                 2,
-                (keyspace, arguments) -> move(
-                        keyspace,
+                (request, arguments) -> move(
+                        request,
                         arguments.get(1),
                         arguments.get(2),
                         isLeft(arguments.get(3)),
@@ -91,7 +91,7 @@ final class ListCommands {
                 Kind.GROW,
                 1,
                 2,
-                (keyspace, arguments) -> move(keyspace, arguments.get(1), arguments.get(2), false, true));
+                (request, arguments) -> move(request, arguments.get(1), arguments.get(2), false, true));
     }
 
     /** Indexes from one up to, but not including, another. */
@@ -104,50 +104,50 @@ final class ListCommands {
         }
     }
 
-    private static List<String> items(Keyspace keyspace, List<String> arguments) {
-        Sequence list = keyspace.read(arguments.get(1), Sequence.class);
+    private static List<String> items(RedisRequest request, List<String> arguments) {
+        Sequence list = request.read(arguments.get(1), Sequence.class);
         return list == null ? List.of() : list.items;
     }
 
-    private static RedisReply push(Keyspace keyspace, List<String> arguments, boolean first) {
-        Sequence list = keyspace.write(arguments.get(1), Sequence.class, Sequence::new);
+    private static RedisReply push(RedisRequest request, List<String> arguments, boolean first) {
+        Sequence list = request.write(arguments.get(1), Sequence.class, Sequence::new);
         List<String> added = arguments.subList(2, arguments.size());
         if (first) {
-            keyspace.countWork(list.size());
+            request.countWork(list.size());
         }
         list.addAll(first ? 0 : list.size(), first ? added.reversed() : added);
-        keyspace.announce('l', first ? "lpush" : "rpush", arguments.get(1));
+        request.announce('l', first ? "lpush" : "rpush", arguments.get(1));
         return new RedisReply.Int(list.items.size());
     }
 
-    private static RedisReply pop(Keyspace keyspace, List<String> arguments, boolean first) {
+    private static RedisReply pop(RedisRequest request, List<String> arguments, boolean first) {
         if (arguments.size() > 3) {
             throw new CommandException(
                     "ERR wrong number of arguments for '" + CommandTable.lowerCase(arguments.getFirst()) + "' command");
         }
         boolean single = arguments.size() == 2;
         long count = single ? 1 : positiveArgument(arguments.get(2));
-        if (items(keyspace, arguments).isEmpty()) {
+        if (items(request, arguments).isEmpty()) {
             return single ? RedisReply.NULL : RedisReply.NULL_ARRAY;
         }
         if (count == 0) {
             return new RedisReply.Array(List.of());
         }
-        List<String> popped = take(keyspace, arguments.get(1), first, count);
+        List<String> popped = take(request, arguments.get(1), first, count);
         return single ? new RedisReply.Bulk(popped.getFirst()) : RedisReply.strings(popped);
     }
 
     /** Removes items from one end of a list that exists, and returns them. */
-    static List<String> take(Keyspace keyspace, String key, boolean first, long count) {
-        Sequence list = keyspace.write(key, Sequence.class, Sequence::new);
-        keyspace.countWork(first ? list.size() : 0);
+    static List<String> take(RedisRequest request, String key, boolean first, long count) {
+        Sequence list = request.write(key, Sequence.class, Sequence::new);
+        request.countWork(first ? list.size() : 0);
         int size = list.size();
         int number = (int) Math.min(count, size);
-        keyspace.chargeElements(number);
+        request.chargeElements(number);
         List<String> range = list.items.subList(first ? 0 : size - number, first ? number : size);
         List<String> popped = new ArrayList<>(first ? range : range.reversed());
         list.removeRange(first ? 0 : size - number, first ? number : size);
-        keyspace.announce('l', first ? "lpop" : "rpop", key);
+        request.announce('l', first ? "lpop" : "rpop", key);
         return popped;
     }
 
@@ -159,20 +159,20 @@ final class ListCommands {
     }
 
     /** Moves an item from an end of one list to an end of another one, or of the same. */
-    static RedisReply move(Keyspace keyspace, String source, String target, boolean fromLeft, boolean toLeft) {
-        if (keyspace.read(source, Sequence.class) == null) {
+    static RedisReply move(RedisRequest request, String source, String target, boolean fromLeft, boolean toLeft) {
+        if (request.read(source, Sequence.class) == null) {
             return RedisReply.NULL;
         }
         // The target comes first, because it can refuse the item.
-        Sequence to = keyspace.write(target, Sequence.class, Sequence::new);
-        Sequence from = keyspace.write(source, Sequence.class, Sequence::new);
-        keyspace.budget().chargeWork((from.size() + (long) to.size()) / 16);
+        Sequence to = request.write(target, Sequence.class, Sequence::new);
+        Sequence from = request.write(source, Sequence.class, Sequence::new);
+        request.budget().chargeWork((from.size() + (long) to.size()) / 16);
         int index = fromLeft ? 0 : from.size() - 1;
         String item = from.items.get(index);
         from.removeRange(index, index + 1);
         to.addAll(toLeft ? 0 : to.size(), List.of(item));
-        keyspace.announce('l', toLeft ? "lpush" : "rpush", target);
-        keyspace.announce('l', fromLeft ? "lpop" : "rpop", source);
+        request.announce('l', toLeft ? "lpush" : "rpush", target);
+        request.announce('l', fromLeft ? "lpop" : "rpop", source);
         return new RedisReply.Bulk(item);
     }
 
@@ -184,8 +184,8 @@ final class ListCommands {
         return value;
     }
 
-    private static RedisReply index(Keyspace keyspace, List<String> arguments) {
-        List<String> items = items(keyspace, arguments);
+    private static RedisReply index(RedisRequest request, List<String> arguments) {
+        List<String> items = items(request, arguments);
         if (items.isEmpty()) {
             return RedisReply.NULL;
         }
@@ -194,8 +194,8 @@ final class ListCommands {
         return index >= 0 && index < items.size() ? new RedisReply.Bulk(items.get((int) index)) : RedisReply.NULL;
     }
 
-    private static RedisReply set(Keyspace keyspace, List<String> arguments) {
-        int size = items(keyspace, arguments).size();
+    private static RedisReply set(RedisRequest request, List<String> arguments) {
+        int size = items(request, arguments).size();
         if (size == 0) {
             throw new CommandException("ERR no such key");
         }
@@ -204,30 +204,30 @@ final class ListCommands {
         if (index < 0 || index >= size) {
             throw new CommandException("ERR index out of range");
         }
-        Sequence list = keyspace.write(arguments.get(1), Sequence.class, Sequence::new);
+        Sequence list = request.write(arguments.get(1), Sequence.class, Sequence::new);
         list.replace((int) index, arguments.get(3));
-        keyspace.announce('l', "lset", arguments.get(1));
+        request.announce('l', "lset", arguments.get(1));
         return RedisReply.OK;
     }
 
     /**
      * Removes items equal to the argument: the first ones, the last ones if the count is negative, or all if it is 0.
      */
-    private static RedisReply removeEqual(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply removeEqual(RedisRequest request, List<String> arguments) {
         long count = integerArgument(arguments.get(2));
         String item = arguments.get(3);
-        keyspace.countWork(items(keyspace, arguments).size());
+        request.countWork(items(request, arguments).size());
         // Only items of the same length are compared, and the list is searched twice.
-        Sequence found = keyspace.read(arguments.get(1), Sequence.class);
-        keyspace.budget()
+        Sequence found = request.read(arguments.get(1), Sequence.class);
+        request.budget()
                 .chargeScan(found == null ? 0 : 2 * Math.min(found.bytes(), (long) found.size() * item.length()));
-        if (!items(keyspace, arguments).contains(item)) {
+        if (!items(request, arguments).contains(item)) {
             return new RedisReply.Int(0);
         }
-        Sequence list = keyspace.write(arguments.get(1), Sequence.class, Sequence::new);
+        Sequence list = request.write(arguments.get(1), Sequence.class, Sequence::new);
         long most = count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count);
         long removed = list.removeEqual(item, most, count < 0);
-        keyspace.announce('l', "lrem", arguments.get(1));
+        request.announce('l', "lrem", arguments.get(1));
         return new RedisReply.Int(removed);
     }
 }

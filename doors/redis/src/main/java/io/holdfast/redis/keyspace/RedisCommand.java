@@ -37,7 +37,7 @@ public record RedisCommand(String name, int arity, Kind kind, int firstKey, int 
          * @param arguments the name and arguments
          * @return the reply
          */
-        RedisReply run(Keyspace keyspace, List<String> arguments);
+        RedisReply run(RedisRequest request, List<String> arguments);
     }
 
     /**

@@ -105,9 +105,9 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
 
     /** {@return whether an encoded reply refuses a command or script because of a limit; false for a transaction} */
     private static boolean isOverLimit(String reply) {
-        return reply.startsWith("-ERR " + Keyspace.LIMIT_REACHED)
-                || reply.startsWith("-" + Keyspace.STORE_FULL)
-                || reply.startsWith("-" + Keyspace.SCRIPT_REFUSED + Keyspace.LIMIT_REACHED);
+        return reply.startsWith("-ERR " + RedisRequest.LIMIT_REACHED)
+                || reply.startsWith("-" + RedisRequest.STORE_FULL)
+                || reply.startsWith("-" + RedisRequest.SCRIPT_REFUSED + RedisRequest.LIMIT_REACHED);
     }
 
     /**

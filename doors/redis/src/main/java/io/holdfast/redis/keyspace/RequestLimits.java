@@ -62,14 +62,14 @@ final class RequestLimits {
             StoredKey now = keys.get(change.getKey());
             long grown = bytesWithHold(now) - bytesWithHold(old);
             if (now != null && grown > 0 && now.value.heapBytes() > MAX_VALUE_BYTES) {
-                return Optional.of("ERR " + Keyspace.LIMIT_REACHED + "the value of a key can take at most "
+                return Optional.of("ERR " + RedisRequest.LIMIT_REACHED + "the value of a key can take at most "
                         + MAX_VALUE_BYTES + " bytes of memory; nothing was changed");
             }
             growth += grown;
         }
         return growth <= freeBytes
                 ? Optional.empty()
-                : Optional.of(Keyspace.STORE_FULL + "the command needs " + growth + " bytes, and the store has "
+                : Optional.of(RedisRequest.STORE_FULL + "the command needs " + growth + " bytes, and the store has "
                         + freeBytes + " left; nothing was changed. Delete keys, or raise the limit store-mib");
     }
 
@@ -104,7 +104,7 @@ final class RequestLimits {
                 use = Use.FOR_LOCK;
             }
         }
-        return share.refusal(use, growth).map(limit -> Keyspace.STORE_FULL + limit);
+        return share.refusal(use, growth).map(limit -> RedisRequest.STORE_FULL + limit);
     }
 
     private static long dataBytes(@Nullable StoredKey key) {

@@ -7,18 +7,18 @@ import java.util.List;
 
 /** Checks and runs the commands that one script calls. */
 final class ScriptCalls implements CommandCaller {
-    private final Keyspace keyspace;
+    private final RedisRequest request;
     private final boolean isReadOnly;
 
-    ScriptCalls(Keyspace keyspace, boolean isReadOnly) {
-        this.keyspace = keyspace;
+    ScriptCalls(RedisRequest request, boolean isReadOnly) {
+        this.request = request;
         this.isReadOnly = isReadOnly;
     }
 
     @Override
     public RedisReply call(List<String> command) {
         String name = CommandTable.lowerCase(command.getFirst());
-        RedisCommand found = CommandTable.find(name, keyspace.featureLevel());
+        RedisCommand found = CommandTable.find(name, request.rules.featureLevel());
         if (found == null) {
             if (CommandTable.isUnsupported(name)) {
                 throw new ScriptRefusedException("Holdfast does not support the command '" + name + "' in scripts");
@@ -37,23 +37,23 @@ final class ScriptCalls implements CommandCaller {
         if (isReadOnly && found.changesKeys()) {
             return new RedisReply.ErrorReply("ERR Write commands are not allowed from read-only scripts.");
         }
-        if (found.needsMemory() && keyspace.isFullWithoutBudgets()) {
+        if (found.needsMemory() && request.isFullWithoutBudgets()) {
             throw new ScriptRefusedException(
-                    "the keyspace has reached its limit of " + keyspace.limits.maxBytes() + " bytes");
+                    "the keyspace has reached its limit of " + request.limits.maxBytes() + " bytes");
         }
-        return keyspace.run(found, command);
+        return request.run(found, command);
     }
 
     @Override
     public boolean returnsToken(String name) {
-        return keyspace.hasStrictKeys()
+        return request.rules.hasStrictKeys()
                 && (name.equalsIgnoreCase("holdfast.lock") || name.equalsIgnoreCase("holdfast.token"));
     }
 
     @Override
     public RedisReply checkPermissions(List<String> command) {
         String name = CommandTable.lowerCase(command.getFirst());
-        RedisCommand found = CommandTable.find(name, keyspace.featureLevel());
+        RedisCommand found = CommandTable.find(name, request.rules.featureLevel());
         if (found == null) {
             return CommandTable.isUnsupported(name) || CommandTable.isConnectionCommand(name)
                     ? RedisReply.of(false)
@@ -62,15 +62,15 @@ final class ScriptCalls implements CommandCaller {
         if (!found.accepts(command.size())) {
             return RedisReply.of(false);
         }
-        keyspace.chargeArguments(command);
+        request.chargeArguments(command);
         return RedisReply.of(
                 name.endsWith("publish")
-                        ? keyspace.canPublish(command.get(1))
-                        : found.keysOf(command).stream().allMatch(key -> keyspace.canUse(key, found.changesKeys())));
+                        ? request.canPublish(command.get(1))
+                        : found.keysOf(command).stream().allMatch(key -> request.canUse(key, found.changesKeys())));
     }
 
     @Override
     public long randomSeed() {
-        return keyspace.nextRandom();
+        return request.nextRandom();
     }
 }

@@ -26,8 +26,8 @@ final class ScriptCommands {
         CommandTable.add(commands, "evalsha", -3, Kind.SCRIPT, 0, 0, ScriptCommands::evaluate);
 
         CommandTable.add(commands, "script", -2, Kind.SCRIPT, 0, 0, ScriptCommands::manage);
-        CommandTable.add(commands, "holdfast.token", 2, Kind.READ, (keyspace, arguments) -> {
-            OptionalLong token = keyspace.token(arguments.get(1));
+        CommandTable.add(commands, "holdfast.token", 2, Kind.READ, (request, arguments) -> {
+            OptionalLong token = request.token(arguments.get(1));
             return token.isPresent() ? new RedisReply.Int(token.getAsLong()) : RedisReply.NULL;
         });
         CommandTable.add(commands, "holdfast.lock", -5, Kind.GROW, ScriptCommands::lock);
@@ -38,8 +38,8 @@ final class ScriptCommands {
                 Kind.READ,
                 1,
                 -1,
-                (keyspace, arguments) -> new RedisReply.Array(arguments.subList(1, arguments.size()).stream()
-                        .map(name -> new RedisReply.Int(keyspace.watch(name)))
+                (request, arguments) -> new RedisReply.Array(arguments.subList(1, arguments.size()).stream()
+                        .map(name -> new RedisReply.Int(request.watch(name)))
                         .toList()));
         CommandTable.add(commands, "holdfast.exec", -2, Kind.SCRIPT, 0, 0, ScriptCommands::transaction);
     }
@@ -50,21 +50,21 @@ final class ScriptCommands {
         CommandTable.add(commands, "evalsha_ro", -3, Kind.SCRIPT, 0, 0, ScriptCommands::evaluate);
         CommandTable.add(
                 commands, "holdfast.notifications", -1, Kind.SCRIPT, 0, 0, ScriptCommands::configureNotifications);
-        CommandTable.add(commands, "holdfast.tracking", 1, Kind.SCRIPT, 0, 0, (keyspace, arguments) -> {
-            keyspace.store.settings.startTracking();
+        CommandTable.add(commands, "holdfast.tracking", 1, Kind.SCRIPT, 0, 0, (request, arguments) -> {
+            request.store.settings.startTracking();
             return RedisReply.OK;
         });
     }
 
     /** Returns the setting {@code notify-keyspace-events}, or changes it for all clients. */
-    private static RedisReply configureNotifications(Keyspace keyspace, List<String> arguments) {
-        KeyspaceSettings settings = keyspace.store.settings;
+    private static RedisReply configureNotifications(RedisRequest request, List<String> arguments) {
+        KeyspaceSettings settings = request.store.settings;
         if (arguments.size() == 1) {
             return new RedisReply.Bulk(settings.notificationFlags());
         }
         String flags = KeyspaceSettings.normalize(arguments.get(1));
         if (!flags.equals(settings.notificationFlags())) {
-            keyspace.checkAllPermissions("config|set");
+            request.checkAllPermissions("config|set");
             settings.setNotificationFlags(flags);
         }
         return RedisReply.OK;
@@ -81,42 +81,42 @@ final class ScriptCommands {
         return (int) keys;
     }
 
-    private static RedisReply evaluate(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply evaluate(RedisRequest request, List<String> arguments) {
         String command = CommandTable.lowerCase(arguments.getFirst());
         int keys = keyCount(arguments);
         LuaScript script = command.startsWith("evalsha")
-                ? keyspace.store.scripts.find(
-                        CommandTable.lowerCase(arguments.get(1)), keyspace.dialect(), keyspace.budget())
-                : load(keyspace, arguments.get(1));
+                ? request.store.scripts.find(
+                        CommandTable.lowerCase(arguments.get(1)), request.rules.dialect(), request.budget())
+                : load(request, arguments.get(1));
         if (script == null) {
             throw new CommandException("NOSCRIPT No matching script. Please use EVAL.");
         }
         boolean isReadOnly = command.endsWith("_ro");
-        Optional<List<String>> flags = flags(keyspace, script.source());
+        Optional<List<String>> flags = flags(request, script.source());
         if (flags.isPresent() && flags.get().contains("no-writes")) {
             isReadOnly = true;
         } else if (flags.isPresent() && isReadOnly) {
             throw new CommandException("ERR Can not execute a script with write flag using *_ro command.");
         }
-        return keyspace.runScript(
+        return request.runScript(
                 script, arguments.subList(3, 3 + keys), arguments.subList(3 + keys, arguments.size()), isReadOnly);
     }
 
-    private static LuaScript load(Keyspace keyspace, String source) {
-        flags(keyspace, source); // fails if they are invalid
-        return keyspace.loadScript(source);
+    private static LuaScript load(RedisRequest request, String source) {
+        flags(request, source); // fails if they are invalid
+        return request.loadScript(source);
     }
 
     /** {@return the flags in a first line such as {@code #!lua flags=no-writes}; empty if there is no such line} */
-    private static Optional<List<String>> flags(Keyspace keyspace, String source) {
-        if (!keyspace.hasLibraries() || !source.startsWith("#!")) {
+    private static Optional<List<String>> flags(RedisRequest request, String source) {
+        if (!request.rules.hasLibraries() || !source.startsWith("#!")) {
             return Optional.empty();
         }
         int end = source.indexOf('\n');
         if (end < 0) {
             throw new CommandException("ERR Invalid script shebang");
         }
-        keyspace.chargeElements(end);
+        request.chargeElements(end);
         String[] words = source.substring(0, end).strip().split("\\s+", -1);
         if (!words[0].equals("#!lua")) {
             throw new CommandException("ERR Unexpected engine in script shebang: " + words[0]);
@@ -137,16 +137,16 @@ final class ScriptCommands {
         return Optional.of(flags);
     }
 
-    private static RedisReply manage(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply manage(RedisRequest request, List<String> arguments) {
         String subcommand = CommandTable.lowerCase(arguments.get(1));
         int words = arguments.size();
         if (subcommand.equals("load") && words == 3) {
-            return new RedisReply.Bulk(load(keyspace, arguments.get(2)).sha1());
+            return new RedisReply.Bulk(load(request, arguments.get(2)).sha1());
         }
         if (subcommand.equals("exists") && words > 2) {
             List<RedisReply> known = new ArrayList<>();
             for (String sha1 : arguments.subList(2, words)) {
-                known.add(RedisReply.of(keyspace.store.scripts.contains(CommandTable.lowerCase(sha1))));
+                known.add(RedisReply.of(request.store.scripts.contains(CommandTable.lowerCase(sha1))));
             }
             return new RedisReply.Array(known);
         }
@@ -155,8 +155,8 @@ final class ScriptCommands {
             if (!mode.equals("sync") && !mode.equals("async")) {
                 throw new CommandException("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
             }
-            keyspace.checkAllPermissions("script|flush");
-            keyspace.store.scripts.forgetAll();
+            request.checkAllPermissions("script|flush");
+            request.store.scripts.forgetAll();
             return RedisReply.OK;
         }
         if (subcommand.equals("kill") && words == 2) {
@@ -170,21 +170,21 @@ final class ScriptCommands {
     }
 
     /** Creates a key like {@code SET NX PX}, or renews it for its owner, and returns its fencing token. */
-    private static RedisReply lock(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply lock(RedisRequest request, List<String> arguments) {
         String name = arguments.get(1);
         Text owner = new Text(arguments.get(2));
         if (arguments.size() != 5 || !CommandTable.lowerCase(arguments.get(3)).equals("px")) {
             throw new CommandException("ERR syntax error");
         }
-        long deadline = StringCommands.deadline(keyspace, arguments.get(4), 1, "holdfast.lock");
-        boolean mine = keyspace.token(name).isPresent() && owner.equals(keyspace.read(name, Text.class));
-        if (!mine && keyspace.exists(name)) {
+        long deadline = StringCommands.deadline(request, arguments.get(4), 1, "holdfast.lock");
+        boolean mine = request.token(name).isPresent() && owner.equals(request.read(name, Text.class));
+        if (!mine && request.exists(name)) {
             return RedisReply.NULL;
         }
-        keyspace.set(name, owner, deadline);
-        keyspace.announce('$', "set", name);
-        keyspace.announce('g', "expire", name);
-        return new RedisReply.Int(keyspace.token(name).orElseThrow());
+        request.set(name, owner, deadline);
+        request.announce('$', "set", name);
+        request.announce('g', "expire", name);
+        return new RedisReply.Int(request.token(name).orElseThrow());
     }
 
     /**
@@ -193,18 +193,18 @@ final class ScriptCommands {
      * <p>The arguments are the number of watched keys, the stored name of each with its revision, and then each command
      * with its number of words before it.
      */
-    private static RedisReply transaction(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply transaction(RedisRequest request, List<String> arguments) {
         int at = 2;
         for (long watched = integerArgument(arguments.get(1)); watched > 0; watched--) {
             if (at + 2 > arguments.size()) {
                 throw new CommandException("ERR syntax error");
             }
-            if (keyspace.revision(arguments.get(at)) != integerArgument(arguments.get(at + 1))) {
+            if (request.revision(arguments.get(at)) != integerArgument(arguments.get(at + 1))) {
                 return RedisReply.NULL_ARRAY;
             }
             at += 2;
         }
-        keyspace.beginTransaction();
+        request.beginTransaction();
         List<RedisReply> replies = new ArrayList<>();
         while (at < arguments.size()) {
             long words = integerArgument(arguments.get(at));
@@ -215,9 +215,9 @@ final class ScriptCommands {
             List<String> command = arguments.subList(at, at + (int) words);
             RedisReply reply = CommandTable.lowerCase(command.getFirst()).equals("holdfast.exec")
                     ? new RedisReply.ErrorReply("ERR Command not allowed inside a transaction")
-                    : keyspace.run(command);
-            keyspace.chargeReply(reply);
-            replies.add(keyspace.budget().isOutputDropped() ? RedisReply.NULL : reply);
+                    : request.run(command);
+            request.chargeReply(reply);
+            replies.add(request.budget().isOutputDropped() ? RedisReply.NULL : reply);
             at += (int) words;
         }
         return new RedisReply.Array(replies);

@@ -39,30 +39,30 @@ final class SetCommands {
                 "sadd",
                 -3,
                 Kind.GROW,
-                (keyspace, arguments) -> new RedisReply.Int(add(keyspace, arguments.get(1), rest(arguments, 2))));
+                (request, arguments) -> new RedisReply.Int(add(request, arguments.get(1), rest(arguments, 2))));
         CommandTable.add(
                 commands,
                 "srem",
                 -3,
                 Kind.WRITE,
-                (keyspace, arguments) ->
-                        new RedisReply.Int(remove(keyspace, arguments.get(1), rest(arguments, 2), "srem")));
+                (request, arguments) ->
+                        new RedisReply.Int(remove(request, arguments.get(1), rest(arguments, 2), "srem")));
         CommandTable.add(
                 commands,
                 "scard",
                 2,
                 Kind.READ,
-                (keyspace, arguments) ->
-                        new RedisReply.Int(read(keyspace, arguments.get(1)).size()));
+                (request, arguments) ->
+                        new RedisReply.Int(read(request, arguments.get(1)).size()));
         CommandTable.add(
                 commands,
                 "sismember",
                 3,
                 Kind.READ,
-                (keyspace, arguments) ->
-                        RedisReply.of(read(keyspace, arguments.get(1)).members.contains(arguments.get(2))));
-        CommandTable.add(commands, "smismember", -3, Kind.READ, (keyspace, arguments) -> {
-            Set<String> members = read(keyspace, arguments.get(1)).members;
+                (request, arguments) ->
+                        RedisReply.of(read(request, arguments.get(1)).members.contains(arguments.get(2))));
+        CommandTable.add(commands, "smismember", -3, Kind.READ, (request, arguments) -> {
+            Set<String> members = read(request, arguments.get(1)).members;
             return new RedisReply.Array(rest(arguments, 2).stream()
                     .map(member -> RedisReply.of(members.contains(member)))
                     .toList());
@@ -72,7 +72,7 @@ final class SetCommands {
                 "smembers",
                 2,
                 Kind.READ,
-                (keyspace, arguments) -> reply(keyspace, read(keyspace, arguments.get(1)).members));
+                (request, arguments) -> reply(request, read(request, arguments.get(1)).members));
         CommandTable.add(commands, "smove", 4, Kind.GROW, 1, 2, SetCommands::move);
         CommandTable.add(commands, "spop", -2, Kind.WRITE, SetCommands::pop);
         CommandTable.add(commands, "srandmember", -2, Kind.READ, SetCommands::randomMembers);
@@ -85,7 +85,7 @@ final class SetCommands {
                     Kind.READ,
                     1,
                     -1,
-                    (keyspace, arguments) -> reply(keyspace, combine(keyspace, operation, rest(arguments, 1)).members));
+                    (request, arguments) -> reply(request, combine(request, operation, rest(arguments, 1)).members));
             CommandTable.add(
                     commands,
                     operation.command + "store",
@@ -93,7 +93,7 @@ final class SetCommands {
                     Kind.GROW,
                     1,
                     -1,
-                    (keyspace, arguments) -> store(keyspace, operation, arguments));
+                    (request, arguments) -> store(request, operation, arguments));
         }
     }
 
@@ -101,82 +101,82 @@ final class SetCommands {
         return arguments.subList(from, arguments.size());
     }
 
-    private static PlainSet read(Keyspace keyspace, String key) {
-        PlainSet set = keyspace.read(key, PlainSet.class);
+    private static PlainSet read(RedisRequest request, String key) {
+        PlainSet set = request.read(key, PlainSet.class);
         return set == null ? new PlainSet() : set;
     }
 
-    private static RedisReply reply(Keyspace keyspace, Collection<String> members) {
-        keyspace.chargeElements(members.size());
+    private static RedisReply reply(RedisRequest request, Collection<String> members) {
+        request.chargeElements(members.size());
         return new RedisReply.Members(RedisReply.strings(members).items());
     }
 
-    private static long add(Keyspace keyspace, String key, List<String> members) {
-        if (read(keyspace, key).members.containsAll(members)) {
+    private static long add(RedisRequest request, String key, List<String> members) {
+        if (read(request, key).members.containsAll(members)) {
             return 0;
         }
-        PlainSet set = keyspace.write(key, PlainSet.class, PlainSet::new);
+        PlainSet set = request.write(key, PlainSet.class, PlainSet::new);
         int before = set.size();
         members.forEach(set::add);
-        keyspace.announce('s', "sadd", key);
+        request.announce('s', "sadd", key);
         return (long) set.size() - before;
     }
 
-    private static long remove(Keyspace keyspace, String key, List<String> members, String event) {
-        if (members.stream().noneMatch(read(keyspace, key).members::contains)) {
+    private static long remove(RedisRequest request, String key, List<String> members, String event) {
+        if (members.stream().noneMatch(read(request, key).members::contains)) {
             return 0;
         }
-        PlainSet set = keyspace.write(key, PlainSet.class, PlainSet::new);
+        PlainSet set = request.write(key, PlainSet.class, PlainSet::new);
         int before = set.size();
         members.forEach(set::remove);
-        keyspace.announce('s', event, key);
+        request.announce('s', event, key);
         return (long) before - set.size();
     }
 
-    private static RedisReply move(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply move(RedisRequest request, List<String> arguments) {
         String source = arguments.get(1);
         String target = arguments.get(2);
-        if (!keyspace.exists(source)) {
+        if (!request.exists(source)) {
             return RedisReply.of(false);
         }
-        boolean isMember = read(keyspace, source).members.contains(arguments.get(3));
-        read(keyspace, target); // fails if the key has another type
+        boolean isMember = read(request, source).members.contains(arguments.get(3));
+        read(request, target); // fails if the key has another type
         if (isMember && !source.equals(target)) {
-            keyspace.checkAll(List.of("smove", target), 1, true);
-            remove(keyspace, source, rest(arguments, 3), "srem");
-            add(keyspace, target, rest(arguments, 3));
+            request.checkAll(List.of("smove", target), 1, true);
+            remove(request, source, rest(arguments, 3), "srem");
+            add(request, target, rest(arguments, 3));
         }
         return RedisReply.of(isMember);
     }
 
-    private static RedisReply pop(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply pop(RedisRequest request, List<String> arguments) {
         CommandTable.checkSyntax(arguments.size() <= 3);
         boolean isSingle = arguments.size() == 2;
         long count = isSingle ? 1 : ListCommands.positiveArgument(arguments.get(2));
-        List<String> chosen = choose(keyspace, read(keyspace, arguments.get(1)), count);
-        chosen.forEach(member -> keyspace.budget().chargeWork(WORK_PER_LOOKUP + member.length() / 8));
-        remove(keyspace, arguments.get(1), chosen, "spop");
-        return isSingle ? firstOf(chosen) : reply(keyspace, chosen);
+        List<String> chosen = choose(request, read(request, arguments.get(1)), count);
+        chosen.forEach(member -> request.budget().chargeWork(WORK_PER_LOOKUP + member.length() / 8));
+        remove(request, arguments.get(1), chosen, "spop");
+        return isSingle ? firstOf(chosen) : reply(request, chosen);
     }
 
-    private static RedisReply randomMembers(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply randomMembers(RedisRequest request, List<String> arguments) {
         CommandTable.checkSyntax(arguments.size() <= 3);
         long count = arguments.size() == 2 ? 1 : integerArgument(arguments.get(2));
         if (count == Long.MIN_VALUE) {
             throw new CommandException(
                     "ERR value is out of range, value must between " + -Long.MAX_VALUE + " and " + Long.MAX_VALUE);
         }
-        PlainSet set = read(keyspace, arguments.get(1));
+        PlainSet set = read(request, arguments.get(1));
         if (count >= 0 || set.size() == 0) {
-            List<String> chosen = choose(keyspace, set, Math.max(0, count));
+            List<String> chosen = choose(request, set, Math.max(0, count));
             return arguments.size() == 2 ? firstOf(chosen) : RedisReply.strings(chosen);
         }
-        keyspace.chargeElements(-count);
-        List<String> all = choose(keyspace, set, set.size());
+        request.chargeElements(-count);
+        List<String> all = choose(request, set, set.size());
         List<String> repeating = new ArrayList<>();
         while (repeating.size() < -count) {
-            keyspace.budget().chargeWork(1);
-            repeating.add(all.get(Math.floorMod(keyspace.nextRandom(), all.size())));
+            request.budget().chargeWork(1);
+            repeating.add(all.get(Math.floorMod(request.nextRandom(), all.size())));
         }
         return RedisReply.strings(repeating);
     }
@@ -186,25 +186,25 @@ final class SetCommands {
     }
 
     /** {@return different members that look randomly chosen, and are the same on every node} */
-    private static List<String> choose(Keyspace keyspace, PlainSet set, long count) {
-        keyspace.chargeElements(set.size());
+    private static List<String> choose(RedisRequest request, PlainSet set, long count) {
+        request.chargeElements(set.size());
         List<String> members = new ArrayList<>(set.members);
         if (count >= members.size()) {
             return members;
         }
         for (int i = 0; i < count; i++) {
-            Collections.swap(members, i, i + Math.floorMod(keyspace.nextRandom(), members.size() - i));
+            Collections.swap(members, i, i + Math.floorMod(request.nextRandom(), members.size() - i));
         }
         return members.subList(0, (int) count);
     }
 
-    private static PlainSet combine(Keyspace keyspace, Operation operation, List<String> keys) {
-        List<PlainSet> sets = keys.stream().map(key -> read(keyspace, key)).toList();
+    private static PlainSet combine(RedisRequest request, Operation operation, List<String> keys) {
+        List<PlainSet> sets = keys.stream().map(key -> read(request, key)).toList();
         PlainSet result = new PlainSet();
         List<PlainSet> others = operation == Operation.UNION ? List.of() : sets.subList(1, sets.size());
         for (PlainSet set : operation == Operation.UNION ? sets : sets.subList(0, 1)) {
             for (String member : set.members) {
-                keyspace.budget().chargeWork((1L + others.size()) * (WORK_PER_LOOKUP + member.length() / 8));
+                request.budget().chargeWork((1L + others.size()) * (WORK_PER_LOOKUP + member.length() / 8));
                 if (others.stream()
                         .allMatch(other -> other.members.contains(member) == (operation == Operation.INTERSECTION))) {
                     result.add(member);
@@ -214,19 +214,19 @@ final class SetCommands {
         return result;
     }
 
-    private static RedisReply store(Keyspace keyspace, Operation operation, List<String> arguments) {
-        PlainSet result = combine(keyspace, operation, rest(arguments, 2));
+    private static RedisReply store(RedisRequest request, Operation operation, List<String> arguments) {
+        PlainSet result = combine(request, operation, rest(arguments, 2));
         if (result.size() == 0) {
-            keyspace.delete(arguments.get(1));
+            request.delete(arguments.get(1));
         } else {
-            keyspace.budget().chargeMemory(result.heapBytes());
-            keyspace.overwrite(arguments.get(1), result, KeyHolds.NO_DEADLINE);
-            keyspace.announce('s', operation.command + "store", arguments.get(1));
+            request.budget().chargeMemory(result.heapBytes());
+            request.overwrite(arguments.get(1), result, KeyHolds.NO_DEADLINE);
+            request.announce('s', operation.command + "store", arguments.get(1));
         }
         return new RedisReply.Int(result.size());
     }
 
-    private static RedisReply intersectionSize(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply intersectionSize(RedisRequest request, List<String> arguments) {
         long keys = RedisNumbers.integer(arguments.get(1)).orElse(0);
         if (keys < 1) {
             throw new CommandException("ERR numkeys should be greater than 0");
@@ -244,7 +244,7 @@ final class SetCommands {
                 throw new CommandException("ERR LIMIT can't be negative");
             }
         }
-        int size = combine(keyspace, Operation.INTERSECTION, arguments.subList(2, end))
+        int size = combine(request, Operation.INTERSECTION, arguments.subList(2, end))
                 .size();
         return new RedisReply.Int(limit == 0 ? size : Math.min(size, limit));
     }

@@ -28,31 +28,31 @@ final class SortedSetCommands {
 
     static void addTo(Map<String, RedisCommand> commands) {
         CommandTable.add(commands, "zadd", -4, Kind.GROW, SortedSetCommands::add);
-        CommandTable.add(commands, "zincrby", 4, Kind.GROW, (keyspace, arguments) -> {
+        CommandTable.add(commands, "zincrby", 4, Kind.GROW, (request, arguments) -> {
             Changes changes = new Changes();
             changes.increment = true;
-            return add(keyspace, arguments.get(1), changes, List.of(arguments.get(2), arguments.get(3)));
+            return add(request, arguments.get(1), changes, List.of(arguments.get(2), arguments.get(3)));
         });
-        CommandTable.add(commands, "zrem", -3, Kind.WRITE, (keyspace, arguments) -> {
+        CommandTable.add(commands, "zrem", -3, Kind.WRITE, (request, arguments) -> {
             List<Member> found = new ArrayList<>();
             for (String name : new TreeSet<>(arguments.subList(2, arguments.size()))) {
-                Double score = score(keyspace, arguments.get(1), name);
+                Double score = score(request, arguments.get(1), name);
                 if (score != null) {
                     found.add(new Member(score, name));
                 }
             }
-            return remove(keyspace, arguments, found);
+            return remove(request, arguments, found);
         });
         CommandTable.add(
                 commands,
                 "zscore",
                 3,
                 Kind.READ,
-                (keyspace, arguments) -> decimal(score(keyspace, arguments.get(1), arguments.get(2))));
-        CommandTable.add(commands, "zmscore", -3, Kind.READ, (keyspace, arguments) -> {
+                (request, arguments) -> decimal(score(request, arguments.get(1), arguments.get(2))));
+        CommandTable.add(commands, "zmscore", -3, Kind.READ, (request, arguments) -> {
             List<RedisReply> scores = new ArrayList<>();
             for (String name : arguments.subList(2, arguments.size())) {
-                scores.add(decimal(score(keyspace, arguments.get(1), name)));
+                scores.add(decimal(score(request, arguments.get(1), name)));
             }
             return new RedisReply.Array(scores);
         });
@@ -61,74 +61,74 @@ final class SortedSetCommands {
                 "zcard",
                 2,
                 Kind.READ,
-                (keyspace, arguments) ->
-                        new RedisReply.Int(members(keyspace, arguments).size()));
-        CommandTable.add(commands, "zcount", 4, Kind.READ, (keyspace, arguments) -> {
+                (request, arguments) ->
+                        new RedisReply.Int(members(request, arguments).size()));
+        CommandTable.add(commands, "zcount", 4, Kind.READ, (request, arguments) -> {
             ScoreRange range = ScoreRange.of(arguments.get(2), arguments.get(3));
             return new RedisReply.Int(
-                    range.select(keyspace, members(keyspace, arguments)).size());
+                    range.select(request, members(request, arguments)).size());
         });
-        CommandTable.add(commands, "zrank", 3, Kind.READ, (keyspace, arguments) -> rank(keyspace, arguments, false));
-        CommandTable.add(commands, "zrevrank", 3, Kind.READ, (keyspace, arguments) -> rank(keyspace, arguments, true));
+        CommandTable.add(commands, "zrank", 3, Kind.READ, (request, arguments) -> rank(request, arguments, false));
+        CommandTable.add(commands, "zrevrank", 3, Kind.READ, (request, arguments) -> rank(request, arguments, true));
         CommandTable.add(
                 commands,
                 "zrange",
                 -4,
                 Kind.READ,
-                (keyspace, arguments) -> range(keyspace, arguments, false, false, true));
+                (request, arguments) -> range(request, arguments, false, false, true));
         CommandTable.add(
                 commands,
                 "zrevrange",
                 -4,
                 Kind.READ,
-                (keyspace, arguments) -> range(keyspace, arguments, false, true, false));
+                (request, arguments) -> range(request, arguments, false, true, false));
         CommandTable.add(
                 commands,
                 "zrangebyscore",
                 -4,
                 Kind.READ,
-                (keyspace, arguments) -> range(keyspace, arguments, true, false, false));
+                (request, arguments) -> range(request, arguments, true, false, false));
         CommandTable.add(
                 commands,
                 "zrevrangebyscore",
                 -4,
                 Kind.READ,
-                (keyspace, arguments) -> range(keyspace, arguments, true, true, false));
-        CommandTable.add(commands, "zremrangebyscore", 4, Kind.WRITE, (keyspace, arguments) -> {
+                (request, arguments) -> range(request, arguments, true, true, false));
+        CommandTable.add(commands, "zremrangebyscore", 4, Kind.WRITE, (request, arguments) -> {
             ScoreRange range = ScoreRange.of(arguments.get(2), arguments.get(3));
-            return remove(keyspace, arguments, range.select(keyspace, members(keyspace, arguments)));
+            return remove(request, arguments, range.select(request, members(request, arguments)));
         });
-        CommandTable.add(commands, "zremrangebyrank", 4, Kind.WRITE, (keyspace, arguments) -> {
+        CommandTable.add(commands, "zremrangebyrank", 4, Kind.WRITE, (request, arguments) -> {
             long first = integerArgument(arguments.get(2));
             long last = integerArgument(arguments.get(3));
-            return remove(keyspace, arguments, byRank(keyspace, members(keyspace, arguments), first, last, false));
+            return remove(request, arguments, byRank(request, members(request, arguments), first, last, false));
         });
-        CommandTable.add(commands, "zpopmin", -2, Kind.WRITE, (keyspace, arguments) -> pop(keyspace, arguments, false));
-        CommandTable.add(commands, "zpopmax", -2, Kind.WRITE, (keyspace, arguments) -> pop(keyspace, arguments, true));
+        CommandTable.add(commands, "zpopmin", -2, Kind.WRITE, (request, arguments) -> pop(request, arguments, false));
+        CommandTable.add(commands, "zpopmax", -2, Kind.WRITE, (request, arguments) -> pop(request, arguments, true));
     }
 
     private static RedisReply decimal(@Nullable Double score) {
         return score == null ? RedisReply.NULL : new RedisReply.Decimal(score);
     }
 
-    private static @Nullable Double score(Keyspace keyspace, String key, String name) {
-        SortedSet set = keyspace.read(key, SortedSet.class);
+    private static @Nullable Double score(RedisRequest request, String key, String name) {
+        SortedSet set = request.read(key, SortedSet.class);
         return set == null ? null : set.score(name);
     }
 
-    private static NavigableSet<Member> members(Keyspace keyspace, List<String> arguments) {
-        SortedSet set = keyspace.read(arguments.get(1), SortedSet.class);
+    private static NavigableSet<Member> members(RedisRequest request, List<String> arguments) {
+        SortedSet set = request.read(arguments.get(1), SortedSet.class);
         return set == null ? new TreeSet<>() : set.members;
     }
 
     /** Removes members for a command, whose name is also the name of the event. */
-    private static RedisReply remove(Keyspace keyspace, List<String> command, Collection<Member> removed) {
+    private static RedisReply remove(RedisRequest request, List<String> command, Collection<Member> removed) {
         String key = command.get(1);
         if (!removed.isEmpty()) {
-            keyspace.budget().chargeWork(WORK_PER_REMOVAL * removed.size());
-            SortedSet set = keyspace.write(key, SortedSet.class, SortedSet::new);
+            request.budget().chargeWork(WORK_PER_REMOVAL * removed.size());
+            SortedSet set = request.write(key, SortedSet.class, SortedSet::new);
             removed.forEach(member -> set.remove(member.name()));
-            keyspace.announce('z', CommandTable.lowerCase(command.getFirst()), key);
+            request.announce('z', CommandTable.lowerCase(command.getFirst()), key);
         }
         return new RedisReply.Int(removed.size());
     }
@@ -158,7 +158,7 @@ final class SortedSetCommands {
         }
     }
 
-    private static RedisReply add(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply add(RedisRequest request, List<String> arguments) {
         Changes changes = new Changes();
         int first = 2;
         while (first < arguments.size() && changes.accept(arguments.get(first))) {
@@ -178,21 +178,21 @@ final class SortedSetCommands {
         if (changes.increment && pairs.size() > 2) {
             throw new CommandException("ERR INCR option supports a single increment-element pair");
         }
-        return add(keyspace, arguments.get(1), changes, pairs);
+        return add(request, arguments.get(1), changes, pairs);
     }
 
-    private static RedisReply add(Keyspace keyspace, String key, Changes changes, List<String> pairs) {
+    private static RedisReply add(RedisRequest request, String key, Changes changes, List<String> pairs) {
         double[] scores = new double[pairs.size() / 2];
         for (int i = 0; i < scores.length; i++) {
             scores[i] = decimalArgument(pairs.get(2 * i));
         }
-        keyspace.read(key, SortedSet.class); // fails if the key has another type
+        request.read(key, SortedSet.class); // fails if the key has another type
         long added = 0;
         long updated = 0;
         Double result = null;
         for (int i = 0; i < scores.length; i++) {
             String name = pairs.get(2 * i + 1);
-            Double old = score(keyspace, key, name);
+            Double old = score(request, key, name);
             double score = changes.increment && old != null ? old + scores[i] : scores[i];
             if (old == null ? changes.onlyExisting : changes.onlyNew) {
                 continue;
@@ -205,24 +205,24 @@ final class SortedSetCommands {
             }
             result = score;
             if (old == null || old != score) {
-                keyspace.write(key, SortedSet.class, SortedSet::new).put(name, score);
+                request.write(key, SortedSet.class, SortedSet::new).put(name, score);
                 added += old == null ? 1 : 0;
                 updated += old == null ? 0 : 1;
             }
         }
         if (added + updated > 0) {
-            keyspace.announce('z', changes.increment ? "zincr" : "zadd", key);
+            request.announce('z', changes.increment ? "zincr" : "zadd", key);
         }
         return changes.increment ? decimal(result) : new RedisReply.Int(changes.countChanged ? added + updated : added);
     }
 
-    private static RedisReply rank(Keyspace keyspace, List<String> arguments, boolean reverse) {
-        Double score = score(keyspace, arguments.get(1), arguments.get(2));
+    private static RedisReply rank(RedisRequest request, List<String> arguments, boolean reverse) {
+        Double score = score(request, arguments.get(1), arguments.get(2));
         if (score == null) {
             return RedisReply.NULL;
         }
-        NavigableSet<Member> members = members(keyspace, arguments);
-        keyspace.countWork(members.size());
+        NavigableSet<Member> members = members(request, arguments);
+        request.countWork(members.size());
         Member member = new Member(score, arguments.get(2));
         return new RedisReply.Int(
                 reverse
@@ -245,10 +245,10 @@ final class SortedSetCommands {
             return value.getAsDouble();
         }
 
-        List<Member> select(Keyspace keyspace, NavigableSet<Member> members) {
+        List<Member> select(RedisRequest request, NavigableSet<Member> members) {
             List<Member> selected = new ArrayList<>();
             for (Member member : members.tailSet(new Member(min, ""), true)) {
-                keyspace.budget().chargeWork(1); // also for members at an excluded bound
+                request.budget().chargeWork(1); // also for members at an excluded bound
                 if (withoutMax ? member.score() >= max : member.score() > max) {
                     break;
                 }
@@ -256,21 +256,21 @@ final class SortedSetCommands {
                     selected.add(member);
                 }
             }
-            keyspace.countWork(selected.size());
+            request.countWork(selected.size());
             return selected;
         }
     }
 
     private static List<Member> byRank(
-            Keyspace keyspace, NavigableSet<Member> members, long first, long last, boolean reverse) {
+            RedisRequest request, NavigableSet<Member> members, long first, long last, boolean reverse) {
         IndexRange range = IndexRange.of(first, last, members.size());
-        keyspace.countWork(range.to());
+        request.countWork(range.to());
         return (reverse ? members.descendingSet() : members)
                 .stream().skip(range.from()).limit(range.to() - range.from()).toList();
     }
 
     private static RedisReply range(
-            Keyspace keyspace, List<String> arguments, boolean scoreRange, boolean reverseRange, boolean moreOptions) {
+            RedisRequest request, List<String> arguments, boolean scoreRange, boolean reverseRange, boolean moreOptions) {
         boolean byScore = scoreRange;
         boolean reverse = reverseRange;
         boolean withScores = false;
@@ -300,7 +300,7 @@ final class SortedSetCommands {
         List<Member> found;
         if (byScore) {
             ScoreRange range = ScoreRange.of(arguments.get(reverse ? 3 : 2), arguments.get(reverse ? 2 : 3));
-            List<Member> selected = range.select(keyspace, members(keyspace, arguments));
+            List<Member> selected = range.select(request, members(request, arguments));
             found = (reverse ? selected.reversed() : selected)
                     .stream()
                             .skip(offset < 0 ? selected.size() : offset)
@@ -309,9 +309,9 @@ final class SortedSetCommands {
         } else {
             long first = integerArgument(arguments.get(2));
             long last = integerArgument(arguments.get(3));
-            found = byRank(keyspace, members(keyspace, arguments), first, last, reverse);
+            found = byRank(request, members(request, arguments), first, last, reverse);
         }
-        keyspace.chargeElements((withScores ? 2L : 1L) * found.size());
+        request.chargeElements((withScores ? 2L : 1L) * found.size());
         return withScores ? new RedisReply.Pairs(withScores(found)) : RedisReply.strings(names(found));
     }
 
@@ -328,16 +328,16 @@ final class SortedSetCommands {
         return items;
     }
 
-    static RedisReply pop(Keyspace keyspace, List<String> arguments, boolean highest) {
+    static RedisReply pop(RedisRequest request, List<String> arguments, boolean highest) {
         if (arguments.size() > 3) {
             throw new CommandException("ERR syntax error");
         }
         boolean single = arguments.size() == 2;
         long count = single ? 1 : ListCommands.positiveArgument(arguments.get(2));
-        NavigableSet<Member> members = members(keyspace, arguments);
-        List<Member> popped = count == 0 ? List.of() : byRank(keyspace, members, 0, count - 1, highest);
-        keyspace.chargeElements(2L * popped.size());
-        remove(keyspace, arguments, popped);
+        NavigableSet<Member> members = members(request, arguments);
+        List<Member> popped = count == 0 ? List.of() : byRank(request, members, 0, count - 1, highest);
+        request.chargeElements(2L * popped.size());
+        remove(request, arguments, popped);
         List<RedisReply> items = withScores(popped);
         return single ? new RedisReply.Array(items) : new RedisReply.Pairs(items);
     }

@@ -18,67 +18,67 @@ final class StringCommands {
     private StringCommands() {}
 
     static void addTo(Map<String, RedisCommand> commands) {
-        CommandTable.add(commands, "get", 2, Kind.READ, (keyspace, arguments) -> get(keyspace, arguments.get(1)));
+        CommandTable.add(commands, "get", 2, Kind.READ, (request, arguments) -> get(request, arguments.get(1)));
         CommandTable.add(commands, "mget", -2, Kind.READ, 1, -1, StringCommands::getAll);
-        CommandTable.add(commands, "strlen", 2, Kind.READ, (keyspace, arguments) -> {
-            Text text = keyspace.read(arguments.get(1), Text.class);
+        CommandTable.add(commands, "strlen", 2, Kind.READ, (request, arguments) -> {
+            Text text = request.read(arguments.get(1), Text.class);
             return new RedisReply.Int(text == null ? 0 : text.value().length());
         });
         CommandTable.add(commands, "set", -3, Kind.GROW, StringCommands::set);
-        CommandTable.add(commands, "setnx", 3, Kind.GROW, (keyspace, arguments) -> {
-            boolean free = !keyspace.exists(arguments.get(1));
+        CommandTable.add(commands, "setnx", 3, Kind.GROW, (request, arguments) -> {
+            boolean free = !request.exists(arguments.get(1));
             if (free) {
-                keyspace.set(arguments.get(1), new Text(arguments.get(2)), KeyHolds.NO_DEADLINE);
-                keyspace.announce('$', "set", arguments.get(1));
+                request.set(arguments.get(1), new Text(arguments.get(2)), KeyHolds.NO_DEADLINE);
+                request.announce('$', "set", arguments.get(1));
             }
             return RedisReply.of(free);
         });
         CommandTable.add(
-                commands, "setex", 4, Kind.GROW, (keyspace, arguments) -> setExpiring(keyspace, arguments, 1000));
+                commands, "setex", 4, Kind.GROW, (request, arguments) -> setExpiring(request, arguments, 1000));
         CommandTable.add(
-                commands, "psetex", 4, Kind.GROW, (keyspace, arguments) -> setExpiring(keyspace, arguments, 1));
-        CommandTable.add(commands, "getset", 3, Kind.GROW, (keyspace, arguments) -> {
-            RedisReply old = get(keyspace, arguments.get(1));
-            keyspace.overwrite(arguments.get(1), new Text(arguments.get(2)), KeyHolds.NO_DEADLINE);
-            keyspace.announce('$', "set", arguments.get(1));
+                commands, "psetex", 4, Kind.GROW, (request, arguments) -> setExpiring(request, arguments, 1));
+        CommandTable.add(commands, "getset", 3, Kind.GROW, (request, arguments) -> {
+            RedisReply old = get(request, arguments.get(1));
+            request.overwrite(arguments.get(1), new Text(arguments.get(2)), KeyHolds.NO_DEADLINE);
+            request.announce('$', "set", arguments.get(1));
             return old;
         });
-        CommandTable.add(commands, "getdel", 2, Kind.WRITE, (keyspace, arguments) -> {
-            RedisReply old = get(keyspace, arguments.get(1));
-            keyspace.delete(arguments.get(1));
+        CommandTable.add(commands, "getdel", 2, Kind.WRITE, (request, arguments) -> {
+            RedisReply old = get(request, arguments.get(1));
+            request.delete(arguments.get(1));
             return old;
         });
-        CommandTable.add(commands, "append", 3, Kind.GROW, (keyspace, arguments) -> {
-            Text old = keyspace.read(arguments.get(1), Text.class);
-            keyspace.chargeReplacement(
+        CommandTable.add(commands, "append", 3, Kind.GROW, (request, arguments) -> {
+            Text old = request.read(arguments.get(1), Text.class);
+            request.chargeReplacement(
                     arguments.get(1), old == null ? 0 : old.value().length());
             Text text = new Text((old == null ? "" : old.value()) + arguments.get(2));
-            keyspace.set(arguments.get(1), text, currentDeadline(keyspace, arguments.get(1)));
-            keyspace.announce('$', "append", arguments.get(1));
+            request.set(arguments.get(1), text, currentDeadline(request, arguments.get(1)));
+            request.announce('$', "append", arguments.get(1));
             return new RedisReply.Int(text.value().length());
         });
-        CommandTable.add(commands, "mset", -3, Kind.GROW, 1, -1, (keyspace, arguments) -> {
+        CommandTable.add(commands, "mset", -3, Kind.GROW, 1, -1, (request, arguments) -> {
             checkPairs(arguments);
-            setAll(keyspace, arguments);
+            setAll(request, arguments);
             return RedisReply.OK;
         });
         CommandTable.add(commands, "msetnx", -3, Kind.GROW, 1, -1, StringCommands::setAllIfNoneExists);
         CommandTable.add(
-                commands, "incr", 2, Kind.GROW, (keyspace, arguments) -> increment(keyspace, arguments.get(1), 1));
+                commands, "incr", 2, Kind.GROW, (request, arguments) -> increment(request, arguments.get(1), 1));
         CommandTable.add(
-                commands, "decr", 2, Kind.GROW, (keyspace, arguments) -> increment(keyspace, arguments.get(1), -1));
+                commands, "decr", 2, Kind.GROW, (request, arguments) -> increment(request, arguments.get(1), -1));
         CommandTable.add(
                 commands,
                 "incrby",
                 3,
                 Kind.GROW,
-                (keyspace, arguments) -> increment(keyspace, arguments.get(1), integerArgument(arguments.get(2))));
-        CommandTable.add(commands, "decrby", 3, Kind.GROW, (keyspace, arguments) -> {
+                (request, arguments) -> increment(request, arguments.get(1), integerArgument(arguments.get(2))));
+        CommandTable.add(commands, "decrby", 3, Kind.GROW, (request, arguments) -> {
             long decrement = integerArgument(arguments.get(2));
             if (decrement == Long.MIN_VALUE) {
                 throw new CommandException("ERR decrement would overflow");
             }
-            return increment(keyspace, arguments.get(1), -decrement);
+            return increment(request, arguments.get(1), -decrement);
         });
     }
 
@@ -89,20 +89,20 @@ final class StringCommands {
         CommandTable.add(commands, "getex", -2, Kind.WRITE, StringCommands::getAndExpire);
     }
 
-    private static RedisReply get(Keyspace keyspace, String name) {
-        Text text = keyspace.read(name, Text.class);
+    private static RedisReply get(RedisRequest request, String name) {
+        Text text = request.read(name, Text.class);
         return text == null ? RedisReply.NULL : new RedisReply.Bulk(text.value());
     }
 
-    private static RedisReply getAll(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply getAll(RedisRequest request, List<String> arguments) {
         List<RedisReply> values = new ArrayList<>();
         for (String name : arguments.subList(1, arguments.size())) {
-            values.add(keyspace.type(name).equals("string") ? get(keyspace, name) : RedisReply.NULL);
+            values.add(request.type(name).equals("string") ? get(request, name) : RedisReply.NULL);
         }
         return new RedisReply.Array(values);
     }
 
-    private static RedisReply set(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply set(RedisRequest request, List<String> arguments) {
         String condition = "";
         boolean get = false;
         String expiry = "";
@@ -130,32 +130,32 @@ final class StringCommands {
         long deadline = KeyHolds.NO_DEADLINE;
         long timeOfDay = 0;
         if (time != null) {
-            if (expiry.endsWith("at") && !keyspace.hasLibraries()) {
+            if (expiry.endsWith("at") && !request.rules.hasLibraries()) {
                 throw new CommandException("ERR Holdfast does not support the option " + expiry.toUpperCase(Locale.ROOT)
                         + " because leases do not use the time of day; use PX");
             }
             timeOfDay = timeOfDay(expiry, time, "set");
             deadline = timeOfDay > 0
-                    ? keyspace.deadlineAt(timeOfDay)
-                    : deadline(keyspace, time, unitMillis(expiry), "set");
+                    ? request.deadlineAt(timeOfDay)
+                    : deadline(request, time, unitMillis(expiry), "set");
         }
         String name = arguments.get(1);
-        RedisReply old = get ? get(keyspace, name) : RedisReply.NULL;
-        boolean exists = keyspace.exists(name);
+        RedisReply old = get ? get(request, name) : RedisReply.NULL;
+        boolean exists = request.exists(name);
         if ((condition.equals("nx") && exists) || (condition.equals("xx") && !exists)) {
             return old;
         }
         if (expiry.equals("keepttl")) {
-            deadline = currentDeadline(keyspace, name);
+            deadline = currentDeadline(request, name);
         }
-        keyspace.overwrite(name, new Text(arguments.get(2)), Math.max(deadline, keyspace.nowMillis()));
-        keyspace.announce('$', "set", name);
+        request.overwrite(name, new Text(arguments.get(2)), Math.max(deadline, request.nowMillis()));
+        request.announce('$', "set", name);
         if (time != null) {
-            keyspace.noteTimeOfDay(name, timeOfDay);
-            keyspace.announce('g', "expire", name);
+            request.noteTimeOfDay(name, timeOfDay);
+            request.announce('g', "expire", name);
         }
-        if (deadline < keyspace.nowMillis()) { // a time of day that is over
-            keyspace.delete(name, 'x', "expired");
+        if (deadline < request.nowMillis()) { // a time of day that is over
+            request.delete(name, 'x', "expired");
         }
         return get ? old : RedisReply.OK;
     }
@@ -176,7 +176,7 @@ final class StringCommands {
         return units * unitMillis(option);
     }
 
-    private static RedisReply getAndExpire(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply getAndExpire(RedisRequest request, List<String> arguments) {
         String option = "";
         String time = "";
         for (int i = 2; i < arguments.size(); i++) {
@@ -189,55 +189,55 @@ final class StringCommands {
             }
         }
         String name = arguments.get(1);
-        RedisReply value = get(keyspace, name);
+        RedisReply value = get(request, name);
         if (value instanceof RedisReply.Null || option.isEmpty()) {
             return value;
         }
         if (option.equals("persist")) {
-            KeyCommands.persist(keyspace, arguments);
+            KeyCommands.persist(request, arguments);
             return value;
         }
         long timeOfDay = timeOfDay(option, time, "getex");
-        keyspace.setDeadline(
+        request.setDeadline(
                 name,
-                timeOfDay > 0 ? keyspace.deadlineAt(timeOfDay) : deadline(keyspace, time, unitMillis(option), "getex"));
-        keyspace.noteTimeOfDay(name, timeOfDay);
+                timeOfDay > 0 ? request.deadlineAt(timeOfDay) : deadline(request, time, unitMillis(option), "getex"));
+        request.noteTimeOfDay(name, timeOfDay);
         return value;
     }
 
-    private static RedisReply getRange(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply getRange(RedisRequest request, List<String> arguments) {
         long first = integerArgument(arguments.get(2));
         long last = integerArgument(arguments.get(3));
-        Text text = keyspace.read(arguments.get(1), Text.class);
+        Text text = request.read(arguments.get(1), Text.class);
         int length = text == null ? 0 : text.value().length();
         long from = Math.max(0, first < 0 ? first + length : first);
         long to = Math.min(length - 1L, Math.max(0, last < 0 ? last + length : last)) + 1;
         if (text == null || from >= to || (first < 0 && last < 0 && first > last)) {
             return new RedisReply.Bulk("");
         }
-        keyspace.budget().chargeScan(to - from);
+        request.budget().chargeScan(to - from);
         return new RedisReply.Bulk(text.value().substring((int) from, (int) to));
     }
 
-    private static long currentDeadline(Keyspace keyspace, String name) {
-        return keyspace.deadlineMillis(name).orElse(KeyHolds.NO_DEADLINE);
+    private static long currentDeadline(RedisRequest request, String name) {
+        return request.deadlineMillis(name).orElse(KeyHolds.NO_DEADLINE);
     }
 
     /** Computes when a key expires that lives for some time from now. */
-    static long deadline(Keyspace keyspace, String time, long unitMillis, String command) {
+    static long deadline(RedisRequest request, String time, long unitMillis, String command) {
         long units = integerArgument(time);
-        if (units <= 0 || units > (KeyHolds.NO_DEADLINE - 1 - keyspace.nowMillis()) / unitMillis) {
+        if (units <= 0 || units > (KeyHolds.NO_DEADLINE - 1 - request.nowMillis()) / unitMillis) {
             throw KeyCommands.invalidTime(command);
         }
-        return keyspace.nowMillis() + units * unitMillis;
+        return request.nowMillis() + units * unitMillis;
     }
 
-    private static RedisReply setExpiring(Keyspace keyspace, List<String> arguments, long unitMillis) {
+    private static RedisReply setExpiring(RedisRequest request, List<String> arguments, long unitMillis) {
         String command = CommandTable.lowerCase(arguments.getFirst());
-        long deadline = deadline(keyspace, arguments.get(2), unitMillis, command);
-        keyspace.overwrite(arguments.get(1), new Text(arguments.get(3)), deadline);
-        keyspace.announce('$', "set", arguments.get(1));
-        keyspace.announce('g', "expire", arguments.get(1));
+        long deadline = deadline(request, arguments.get(2), unitMillis, command);
+        request.overwrite(arguments.get(1), new Text(arguments.get(3)), deadline);
+        request.announce('$', "set", arguments.get(1));
+        request.announce('g', "expire", arguments.get(1));
         return RedisReply.OK;
     }
 
@@ -248,34 +248,34 @@ final class StringCommands {
         }
     }
 
-    private static void setAll(Keyspace keyspace, List<String> arguments) {
-        keyspace.checkAll(arguments, 2, true);
+    private static void setAll(RedisRequest request, List<String> arguments) {
+        request.checkAll(arguments, 2, true);
         for (int i = 1; i < arguments.size(); i += 2) {
-            keyspace.overwrite(arguments.get(i), new Text(arguments.get(i + 1)), KeyHolds.NO_DEADLINE);
-            keyspace.announce('$', "set", arguments.get(i));
+            request.overwrite(arguments.get(i), new Text(arguments.get(i + 1)), KeyHolds.NO_DEADLINE);
+            request.announce('$', "set", arguments.get(i));
         }
     }
 
-    private static RedisReply setAllIfNoneExists(Keyspace keyspace, List<String> arguments) {
+    private static RedisReply setAllIfNoneExists(RedisRequest request, List<String> arguments) {
         checkPairs(arguments);
         for (int i = 1; i < arguments.size(); i += 2) {
-            if (keyspace.exists(arguments.get(i))) {
+            if (request.exists(arguments.get(i))) {
                 return RedisReply.of(false);
             }
         }
-        setAll(keyspace, arguments);
+        setAll(request, arguments);
         return RedisReply.of(true);
     }
 
-    private static RedisReply increment(Keyspace keyspace, String name, long increment) {
-        Text old = keyspace.read(name, Text.class);
+    private static RedisReply increment(RedisRequest request, String name, long increment) {
+        Text old = request.read(name, Text.class);
         long value = old == null ? 0 : integerArgument(old.value());
         long sum = value + increment;
         if (((value ^ sum) & (increment ^ sum)) < 0) {
             throw new CommandException("ERR increment or decrement would overflow");
         }
-        keyspace.set(name, new Text(Long.toString(sum)), currentDeadline(keyspace, name));
-        keyspace.announce('$', "incrby", name);
+        request.set(name, new Text(Long.toString(sum)), currentDeadline(request, name));
+        request.announce('$', "incrby", name);
         return new RedisReply.Int(sum);
     }
 }

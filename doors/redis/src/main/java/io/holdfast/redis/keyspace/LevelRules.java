@@ -1,0 +1,40 @@
+package io.holdfast.redis.keyspace;
+
+import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.redis.script.LuaDialect;
+
+/**
+ * The rules that differ between feature levels. A node that replays an old log, or runs beside nodes of an older
+ * version, must compute what that version computes (invariant I5).
+ */
+record LevelRules(int featureLevel) {
+    /** {@return whether a request is undone if it exceeds the limit of a value or of the store} */
+    boolean hasBudgets() {
+        return featureLevel >= FeatureLevel.BUDGETS;
+    }
+
+    /**
+     * {@return whether a new value gets a new token, a command changes all its keys or none, and channels need a
+     * permission}
+     */
+    boolean hasStrictKeys() {
+        return featureLevel >= FeatureLevel.STRICT_KEYS;
+    }
+
+    /** {@return whether there are databases, {@link RequestOptions} and the libraries of Lua} */
+    boolean hasLibraries() {
+        return featureLevel >= FeatureLevel.REDIS_LIBRARIES;
+    }
+
+    /**
+     * {@return whether keys expire only at the start of a log entry} Expiry has no budget, so an entry with many
+     * commands must not repeat it for each (invariant I8).
+     */
+    boolean expiresOncePerEntry() {
+        return featureLevel >= FeatureLevel.CLOSED_GATES;
+    }
+
+    LuaDialect dialect() {
+        return hasLibraries() ? LuaDialect.FULL : LuaDialect.SUBSET;
+    }
+}
