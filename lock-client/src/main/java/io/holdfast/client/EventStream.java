@@ -65,7 +65,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
         this.request = request;
         this.interrupted = interrupted;
         this.nextIndex = request.fromIndex();
-        this.clusterId = router.clusterId();
+        this.clusterId = router.cluster().clusterId();
     }
 
     /**
@@ -135,7 +135,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
                 reason = "it sent nothing for " + MAX_SILENCE.toSeconds() + " s";
             } catch (StatusRuntimeException e) {
                 CallFailure failure = CallFailure.of(e);
-                router.learn(failure);
+                router.cluster().learn(failure);
                 if (!failure.isRetryable()) {
                     HoldfastException cause = failure.toException(false);
                     throw cause instanceof HoldfastException.TooOld gap ? skip(gap) : cause;
@@ -151,11 +151,11 @@ public final class EventStream implements Watch.Source<LockEvent> {
         if (present == null) {
             if (!hasBegun) {
                 // The response names all members, for the case that the configured nodes fail later.
-                router.findNode(router.timeout());
+                router.cluster().findNode(router.timeout());
             }
-            List<String> all = router.endpoints();
+            List<String> all = router.cluster().endpoints();
             endpoint = all.get(Math.floorMod(nextNode, all.size()));
-            router.verify(endpoint, VERIFY_NANOS);
+            router.cluster().verify(endpoint, VERIFY_NANOS);
             present = new ResponseStream<>(router.channel(endpoint), WatchServiceGrpc.getWatchMethod(), message());
             responses = present;
         }
@@ -175,9 +175,9 @@ public final class EventStream implements Watch.Source<LockEvent> {
 
     private void requireSameCluster() {
         String before = clusterId;
-        clusterId = router.clusterId();
+        clusterId = router.cluster().clusterId();
         if (!before.isEmpty() && !before.equals(clusterId) && nextIndex != 0) {
-            throw skip(restored(router.replacedAtIndex() + 1));
+            throw skip(restored(router.cluster().replacedAtIndex() + 1));
         }
     }
 
@@ -220,7 +220,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
         }
         hasBegun = true;
         isInterrupted = false;
-        router.refreshMembers(endpoint);
+        router.cluster().refreshMembers(endpoint);
         pauseNanos = FIRST_PAUSE_NANOS;
     }
 

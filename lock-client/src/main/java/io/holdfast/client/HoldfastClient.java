@@ -62,8 +62,8 @@ public final class HoldfastClient implements AutoCloseable {
         this.clock = ports.clock();
         this.executor = executor;
         RequestTags tags = new RequestTags(router);
-        HoldRegistry registry = new HoldRegistry(clock, router::clusterId);
-        router.onClusterReplaced(registry::clusterReplaced);
+        HoldRegistry registry = new HoldRegistry(clock, router.cluster()::clusterId);
+        router.cluster().onClusterReplaced(registry::clusterReplaced);
         HoldCalls calls = new HoldCalls(router, tags, registry);
         this.acquirer = new LockAcquirer(router, tags, calls, clock, drift, observer);
         this.holds = new Holds(router, tags, calls, clock, drift);

@@ -115,7 +115,7 @@ public final class Holds {
                                 request.setTag(tag).build(),
                                 0,
                                 router.timeout());
-                        router.learn(it.response().getHeader());
+                        router.cluster().learn(it.response().getHeader());
                         switch (it.response().getResultCase()) {
                             // A hold that already had the mode keeps its token.
                             case CONVERTED ->
@@ -406,7 +406,7 @@ public final class Holds {
             Router.Answered<RenewResponse> answered =
                     router.call(LockServiceGrpc.getRenewMethod(), request, 0, router.timeout());
             RenewResponse response = answered.response();
-            router.learn(response.getHeader());
+            router.cluster().learn(response.getHeader());
             if (response.hasRenewed()) {
                 return new Renewal.Renewed(grant(call, response.getRenewed(), response.getHeader(), answered.sent()));
             }

@@ -45,7 +45,7 @@ class OtherAddressesTest {
     /** On a busy machine, the first call takes longer than the client waits for a status. */
     @BeforeEach
     void loadGrpcClasses() {
-        var unused = router("n1:1").statusOf("n1:1", true, MAX_WAIT);
+        var unused = router("n1:1").cluster().statusOf("n1:1", true, MAX_WAIT);
         used.clear();
     }
 
@@ -60,7 +60,7 @@ class OtherAddressesTest {
         Router router = router("outside:1", "outside:2", "outside:3");
 
         assertThat(rows(router)).containsExactly("n1 outside:1 []", "n2 outside:2 []", "n3 outside:3 []");
-        assertThat(router.target()).isEqualTo("outside:1");
+        assertThat(router.cluster().target()).isEqualTo("outside:1");
         assertThat(used).noneMatch(unreachable::contains);
     }
 
@@ -94,27 +94,27 @@ class OtherAddressesTest {
     void a_leader_that_cannot_be_reached_is_not_tried_with_each_call() throws Exception {
         unreachable.addAll(List.of("n1:1", "n3:1"));
         Router router = router("outside:2");
-        var unused = router.statusOf("outside:2", false, MAX_WAIT);
+        var unused = router.cluster().statusOf("outside:2", false, MAX_WAIT);
         var unusedToo = router.call(ClusterServiceGrpc.getListMembersMethod(), ListMembersRequest.getDefaultInstance());
 
-        unused = router.statusOf("outside:2", false, MAX_WAIT);
-        assertThat(router.target()).isEqualTo("outside:2");
+        unused = router.cluster().statusOf("outside:2", false, MAX_WAIT);
+        assertThat(router.cluster().target()).isEqualTo("outside:2");
 
         unreachable.clear();
-        unused = router.statusOf("n1:1", false, MAX_WAIT);
-        assertThat(router.target()).isEqualTo("n1:1");
+        unused = router.cluster().statusOf("n1:1", false, MAX_WAIT);
+        assertThat(router.cluster().target()).isEqualTo("n1:1");
     }
 
     @Test
     void the_announced_address_is_used_when_a_load_balancer_fails() throws Exception {
         Router router = router("outside:1");
-        var unused = router.statusOf("outside:1", false, MAX_WAIT);
+        var unused = router.cluster().statusOf("outside:1", false, MAX_WAIT);
         unreachable.add("outside:1");
 
         var unusedToo = router.call(ClusterServiceGrpc.getListMembersMethod(), ListMembersRequest.getDefaultInstance());
-        unused = router.statusOf("n2:1", false, MAX_WAIT);
+        unused = router.cluster().statusOf("n2:1", false, MAX_WAIT);
 
-        assertThat(router.target()).isEqualTo("n1:1");
+        assertThat(router.cluster().target()).isEqualTo("n1:1");
     }
 
     private Router router(String... endpoints) {

@@ -248,7 +248,7 @@ public final class LockAcquirer {
                 long blockMillis = blockMillis(ttlMillis, leftNanos());
                 blockNanos = waitMillis(maxWait) == 0 ? 0 : TimeUnit.MILLISECONDS.toNanos(blockMillis);
                 AcquireCalls.Reply reply = request.send(this::call, blockMillis);
-                router.learn(reply.header());
+                router.cluster().learn(reply.header());
                 if (reply instanceof AcquireCalls.Held held) {
                     return granted(call, held);
                 }

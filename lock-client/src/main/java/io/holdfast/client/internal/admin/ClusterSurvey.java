@@ -76,12 +76,12 @@ public final class ClusterSurvey {
                 .map(Map.Entry::getKey)
                 .toList();
         if (!late.isEmpty()) {
-            answers.putAll(ask(late, endpoint -> router.statusOf(endpoint, true, SLOW_LIMIT)));
+            answers.putAll(ask(late, endpoint -> router.cluster().statusOf(endpoint, true, SLOW_LIMIT)));
             // These answers may have named more members. Without them the cluster would seem complete.
-            List<String> named = router.endpoints().stream()
+            List<String> named = router.cluster().endpoints().stream()
                     .filter(endpoint -> !answers.containsKey(endpoint))
                     .toList();
-            answers.putAll(ask(named, endpoint -> router.statusOf(endpoint, true, SLOW_LIMIT)));
+            answers.putAll(ask(named, endpoint -> router.cluster().statusOf(endpoint, true, SLOW_LIMIT)));
         }
         for (int round = 1; round < MAX_ROUNDS && !isComparable(answers); round++) {
             clock.sleep(ROUND_PAUSE_NANOS);
@@ -152,11 +152,11 @@ public final class ClusterSurvey {
     private Map<String, Answer> askAll(boolean withDigest) {
         Map<String, Answer> answers = ask(withDigest);
         // The first answers may have named more members.
-        return answers.keySet().containsAll(router.endpoints()) ? answers : ask(withDigest);
+        return answers.keySet().containsAll(router.cluster().endpoints()) ? answers : ask(withDigest);
     }
 
     private Map<String, Answer> ask(boolean withDigest) {
-        return ask(router.endpoints(), endpoint -> router.statusOf(endpoint, withDigest));
+        return ask(router.cluster().endpoints(), endpoint -> router.cluster().statusOf(endpoint, withDigest));
     }
 
     private Map<String, Answer> ask(List<String> endpoints, Function<String, GetNodeStatusResponse> call) {
@@ -210,7 +210,7 @@ public final class ClusterSurvey {
             }
         }));
         answers.forEach((endpoint, answer) -> {
-            if (answer.status().isEmpty() && ids.add(router.idOf(endpoint).orElse(endpoint))) {
+            if (answer.status().isEmpty() && ids.add(router.cluster().idOf(endpoint).orElse(endpoint))) {
                 distinct.put(endpoint, answer);
             }
         });
@@ -236,7 +236,7 @@ public final class ClusterSurvey {
         }
         try {
             return !idByAnnounced.isEmpty()
-                    && ask(List.copyOf(idByAnnounced.keySet()), endpoint -> router.statusOf(endpoint, false))
+                    && ask(List.copyOf(idByAnnounced.keySet()), endpoint -> router.cluster().statusOf(endpoint, false))
                             .values()
                             .stream()
                             .allMatch(answer -> answer.status().isEmpty());
@@ -248,13 +248,13 @@ public final class ClusterSurvey {
     private ClusterStatus status(Map<String, Answer> all) {
         Map<String, Answer> answers = onePerNode(all);
         List<String> silentMembers = answers.entrySet().stream()
-                .filter(entry -> entry.getValue().status().isEmpty() && !router.isConfigured(entry.getKey()))
+                .filter(entry -> entry.getValue().status().isEmpty() && !router.cluster().isConfigured(entry.getKey()))
                 .map(Map.Entry::getKey)
                 .toList();
         Set<String> notAsked = new HashSet<>();
         if (!silentMembers.isEmpty() && isOutside(answers)) {
             for (String endpoint : silentMembers) {
-                router.idOf(endpoint).ifPresent(notAsked::add);
+                router.cluster().idOf(endpoint).ifPresent(notAsked::add);
                 answers.computeIfPresent(
                         endpoint,
                         (key, answer) -> new Answer(
@@ -318,7 +318,7 @@ public final class ClusterSurvey {
     private ClusterStatus.Node node(String endpoint, Answer answer) {
         if (answer.status().isEmpty()) {
             return unknown(
-                    router.idOf(endpoint).orElse(endpoint),
+                    router.cluster().idOf(endpoint).orElse(endpoint),
                     endpoint,
                     answer.failure().orElseThrow());
         }

@@ -33,13 +33,13 @@ public final class RequestTags {
      */
     public <T> T with(Optional<String> givenId, Duration timeout, Tagged<T> request) throws InterruptedException {
         RequestTag tag = create(givenId, timeout);
-        String cluster = router.clusterId();
+        String cluster = router.cluster().clusterId();
         try {
             return request.run(tag);
         } catch (HoldfastException.TooLate e) {
-            router.forgetLeaseTime();
+            router.cluster().forgetLeaseTime();
             // Earlier attempts that went to a cluster which has been replaced since then no longer count.
-            boolean isReplaced = !cluster.isEmpty() && !cluster.equals(router.clusterId());
+            boolean isReplaced = !cluster.isEmpty() && !cluster.equals(router.cluster().clusterId());
             if (!isReplaced && (e.mayHaveTakenEffect() || givenId.isPresent())) {
                 throw e;
             }

@@ -44,23 +44,10 @@ import org.slf4j.LoggerFactory;
  * Sends requests to the leader, and repeats them until a node answers or the timeout ends. Thread safe.
  *
  * <p>A repeated request is the same message with the same id, so the cluster applies it once. Each attempt has a short
- * time limit of its own, because a node can be frozen or unreachable.
+ * time limit of its own, because a node can be frozen or unreachable. {@link ClusterView} chooses the node of each
+ * attempt, and {@link NodeCalls} sends it.
  */
 public final class Router implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Router.class);
-
-    /** Time limit for the status of a node. */
-    private static final long STATUS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-
-    /** A new request needs a lease time that is not older than this. */
-    private static final long LEASE_TIME_MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-    /** How often the list of members is refreshed while the client is in use. */
-    private static final long MEMBERS_MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-    /** The shortest time between two surveys of the nodes. */
-    private static final long SURVEY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
     /** The end of each message about a cluster that does not answer. */
     public static final String NEXT_STEP = "; see: holdfast cluster status";
 
@@ -68,49 +55,11 @@ public final class Router implements AutoCloseable {
     private final ClientClock clock;
     private final Duration timeout;
     private final CallLimit calls;
-    private final List<String> configured;
-    private final ClusterIdentity identity = new ClusterIdentity();
-    private final ClusterSelection selection;
-
-    // Whether the nodes are being asked which cluster they belong to, and when that last began.
-    private final AtomicBoolean isSurveying = new AtomicBoolean();
-    private volatile long surveyedAt;
-
-    // The ids of other clusters that were logged.
-    private final Set<String> otherClusters = ConcurrentHashMap.newKeySet();
-
-    private volatile Runnable onReplaced = () -> {};
-    private volatile long replacedAtIndex;
+    private final NodeCalls nodes;
+    private final ClusterView cluster;
 
     // Cancelled when the client starts to close. Calls that can wait at a node run in it.
     private final Context.CancellableContext waitingCalls = Context.ROOT.withCancellation();
-
-    // Configured endpoints that belong to another cluster. They are not used.
-    private final Set<String> foreign = ConcurrentHashMap.newKeySet();
-
-    // What was found at endpoints that do not use gRPC; an empty text if nothing was found.
-    private final Map<String, String> diagnoses = new ConcurrentHashMap<>();
-
-    // Whether the configured nodes that answer belong to one cluster. Set once.
-    private volatile boolean isOneCluster;
-
-    // When the list of members was last received or requested.
-    private final AtomicLong membersSeenAt;
-
-    // The configured endpoints and those of the members.
-    private volatile List<String> endpoints;
-    private final MemberAddresses addresses;
-    private volatile @Nullable String leader;
-
-    // Index of the endpoint to ask while the leader is unknown; can be beyond the end of the list.
-    private volatile int next;
-
-    private volatile long leaseTime;
-    private volatile long leaseTimeSeenAt;
-    private volatile boolean hasLeaseTime;
-
-    // Set once.
-    private volatile boolean isClosed;
 
     /**
      * Creates a router.
@@ -118,16 +67,12 @@ public final class Router implements AutoCloseable {
      * @param timeout how long a call searches for a leader that answers
      */
     public Router(List<String> endpoints, Endpoints connections, ClientClock clock, Duration timeout) {
-        this.configured = List.copyOf(endpoints);
-        this.endpoints = configured;
-        this.addresses = new MemberAddresses(configured);
-        this.selection = new ClusterSelection(configured);
-        this.surveyedAt = clock.nanoTime() - SURVEY_PAUSE_NANOS;
-        this.isOneCluster = configured.size() == 1;
+        List<String> configured = List.copyOf(endpoints);
+        this.nodes = new NodeCalls(configured, connections, clock);
+        this.cluster = new ClusterView(configured, nodes, connections, clock);
         this.connections = connections;
         this.clock = clock;
         this.timeout = timeout;
-        this.membersSeenAt = new AtomicLong(clock.nanoTime());
         this.calls = new CallLimit(clock.nanoTime());
     }
 
@@ -147,7 +92,7 @@ public final class Router implements AutoCloseable {
     public <Q, R> R callLeader(MethodDescriptor<Q, R> method, Q request, Function<R, AnswerHeader> header)
             throws InterruptedException {
         R response = call(method, request);
-        learn(header.apply(response));
+        cluster.learn(header.apply(response));
         return response;
     }
 
@@ -162,7 +107,7 @@ public final class Router implements AutoCloseable {
      */
     public <Q, R> Answered<R> call(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout)
             throws InterruptedException {
-        requireOneCluster(callTimeout);
+        cluster.requireOneCluster(callTimeout);
         // The other half of the time is for the response.
         try (CallLimit.Permit permit = calls.enter(method, callTimeout.toNanos() / 2)) {
             if (blockNanos > 0) {
@@ -179,7 +124,7 @@ public final class Router implements AutoCloseable {
      */
     public <Q, R> Answered<R> callAgain(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout)
             throws InterruptedException {
-        requireOneCluster(callTimeout);
+        cluster.requireOneCluster(callTimeout);
         return repeat(method, request, blockNanos, callTimeout);
     }
 
@@ -189,28 +134,28 @@ public final class Router implements AutoCloseable {
         String cause = "";
         Context context = blockNanos > 0 ? waitingCalls : Context.ROOT;
         while (true) {
-            requireOpen(context);
-            String endpoint = target();
+            nodes.requireOpen(context);
+            String endpoint = cluster.target();
             ClientClock.Reading sent = clock.read();
             long limit = schedule.begin(calls.usualNanos());
             CallFailure failure;
             boolean isSent = false;
             try {
-                verify(endpoint, limit);
+                cluster.verify(endpoint, limit);
                 isSent = true;
-                R response = send(method, request, endpoint, limit, context);
+                R response = nodes.send(method, request, endpoint, limit, context);
                 if (blockNanos == 0) {
                     long now = clock.nanoTime();
                     calls.answered(endpoint, now, now - sent.nanos());
                 }
-                refreshMembers(endpoint);
+                cluster.refreshMembers(endpoint);
                 return new Answered<>(response, sent);
             } catch (StatusRuntimeException e) {
-                requireNotInterrupted();
-                requireOpen(context);
-                failure = diagnosed(endpoint, e);
+                NodeCalls.requireNotInterrupted();
+                nodes.requireOpen(context);
+                failure = nodes.diagnosed(endpoint, e);
             }
-            learn(failure);
+            cluster.learn(failure);
             if (!failure.isRetryable()) {
                 throw failure.toException(schedule.mayHaveArrived() && !method.isSafe());
             }
@@ -218,45 +163,17 @@ public final class Router implements AutoCloseable {
             cause = failure.isLate() && !cause.isEmpty() ? cause : endpoint + ": " + failure.message();
             // The request stays at a busy node. Another node would forward it there and add to the load.
             if (!failure.isOverload() || !calls.isBusy(endpoint, clock.nanoTime(), sent.nanos())) {
-                skip(endpoint);
+                cluster.skip(endpoint);
             }
             OptionalLong pause = schedule.failed(isSent && failure.isIndefinite());
             if (pause.isEmpty()) {
                 throw new HoldfastException.Unavailable(
                         schedule.mayHaveArrived() && !method.isSafe(),
                         "no leader answered within " + callTimeout.toMillis() + " ms (last: " + cause + ")"
-                                + tlsHint(endpoint, failure) + NEXT_STEP);
+                                + cluster.tlsHint(endpoint, failure) + NEXT_STEP);
             }
             clock.sleep(pause.getAsLong());
         }
-    }
-
-    /**
-     * Finds out what is at an endpoint that does not use gRPC.
-     *
-     * @throws HoldfastException.InvalidArgument if that is true of all configured endpoints
-     */
-    private CallFailure diagnosed(String endpoint, StatusRuntimeException e) {
-        CallFailure failure = CallFailure.of(e);
-        if (!failure.isOtherProtocol()) {
-            return failure;
-        }
-        String diagnosis = diagnoses.computeIfAbsent(
-                endpoint, it -> connections.diagnose(it).orElse(""));
-        if (diagnosis.isEmpty()) {
-            return failure;
-        }
-        if (configured.stream().allMatch(it -> !diagnoses.getOrDefault(it, "").isEmpty())) {
-            throw new HoldfastException.InvalidArgument("endpoints", diagnosis);
-        }
-        return failure.withMessage(diagnosis);
-    }
-
-    /** {@return what is wrong with TLS, as the end of a message, if no node has ever answered this client} */
-    private String tlsHint(String endpoint, CallFailure failure) {
-        return addresses.hasAnswers() || !failure.isBrokenConnection()
-                ? ""
-                : diagnoseTls(endpoint).map(it -> "; " + it.message()).orElse("");
     }
 
     /** {@return whether TLS is the reason why a node closes connections; opens a connection to find out} */
@@ -272,48 +189,17 @@ public final class Router implements AutoCloseable {
     public <Q, R> R callNode(String endpoint, MethodDescriptor<Q, R> method, Q request, Duration callTimeout)
             throws InterruptedException {
         try {
-            verify(endpoint, callTimeout.toNanos());
-            return send(method, request, endpoint, callTimeout.toNanos(), Context.ROOT);
+            cluster.verify(endpoint, callTimeout.toNanos());
+            return nodes.send(method, request, endpoint, callTimeout.toNanos(), Context.ROOT);
         } catch (StatusRuntimeException e) {
-            requireNotInterrupted();
+            NodeCalls.requireNotInterrupted();
             CallFailure failure = CallFailure.of(e);
-            learn(failure);
+            cluster.learn(failure);
             throw failure.isRetryable() && !failure.isOperationRefused()
                     ? new HoldfastException.Unavailable(
                             failure.isIndefinite() && !method.isSafe(),
                             "the node at " + endpoint + " does not answer: " + failure.message() + NEXT_STEP)
                     : failure.toException(false);
-        }
-    }
-
-    /**
-     * Sends a request outside of the caller's gRPC context: if the application cancels that one, a lock must still be
-     * released.
-     */
-    private <Q, R> R send(MethodDescriptor<Q, R> method, Q request, String endpoint, long limitNanos, Context context) {
-        long sentNanos = clock.nanoTime();
-        Context before = context.attach();
-        try {
-            return connections.call(endpoint, method, request, Duration.ofNanos(limitNanos));
-        } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
-                noAnswer(endpoint, clock.nanoTime() - sentNanos);
-            }
-            throw e;
-        } finally {
-            context.detach(before);
-        }
-    }
-
-    private static void requireNotInterrupted() throws InterruptedException {
-        if (Thread.interrupted()) {
-            throw new InterruptedException("interrupted while waiting for a response");
-        }
-    }
-
-    private void requireOpen(Context context) {
-        if (isClosed || context.isCancelled()) {
-            throw new HoldfastException.ClientClosed();
         }
     }
 
@@ -328,32 +214,21 @@ public final class Router implements AutoCloseable {
      * @throws HoldfastException.ClientClosed if it is
      */
     public void requireOpen() {
-        requireOpen(waitingCalls);
+        nodes.requireOpen(waitingCalls);
     }
 
     @Override
     public void close() {
-        isClosed = true;
-        connections.close();
+        nodes.close();
+    }
+
+    /** {@return what this client knows about its cluster} */
+    public ClusterView cluster() {
+        return cluster;
     }
 
     public ClientClock clock() {
         return clock;
-    }
-
-    /** {@return the id of the cluster that the client uses; empty until a node has reported one} */
-    public String clusterId() {
-        return selection.id();
-    }
-
-    /** {@return the applied index of the present cluster when the client changed to it} */
-    public long replacedAtIndex() {
-        return replacedAtIndex;
-    }
-
-    /** Sets what happens after the client has changed to a cluster that has replaced the previous one. */
-    public void onClusterReplaced(Runnable action) {
-        onReplaced = action;
     }
 
     /** How long a call searches for a leader that answers. */
@@ -367,64 +242,13 @@ public final class Router implements AutoCloseable {
      * @throws HoldfastException.ClientClosed if the client is closed
      */
     public Channel channel(String endpoint) {
-        requireOpen(Context.ROOT);
+        nodes.requireOpen(Context.ROOT);
         return connections.to(endpoint);
     }
 
     /** Reports that a node did not answer. The connection may be dead, and is then replaced. */
     public void noAnswer(String endpoint, long waitedNanos) {
         connections.noAnswer(endpoint, waitedNanos);
-    }
-
-    /** {@return the endpoint to ask next: the leader, or one node after the other while the leader is unknown} */
-    public String target() {
-        String known = leader;
-        List<String> all = endpoints;
-        return known != null ? known : all.get(Math.floorMod(next, all.size()));
-    }
-
-    /**
-     * {@return as {@link #target}, but only a node that was verified: a node of another cluster would answer that the
-     * lock is not held}
-     */
-    public String renewalTarget() {
-        String first = target();
-        List<String> all = endpoints;
-        int from = Math.max(0, all.indexOf(first));
-        for (int i = 0; i < all.size() && configured.size() > 1; i++) {
-            String endpoint = all.get((from + i) % all.size());
-            if (identity.isVerified(endpoint)) {
-                return endpoint;
-            }
-        }
-        return first;
-    }
-
-    /**
-     * Continues with the next node after one did not answer. Later calls do so too: a call with time for one attempt
-     * must not get the same frozen node each time.
-     */
-    public void skip(String endpoint) {
-        if (endpoint.equals(leader)) {
-            leader = null;
-        }
-        addresses.failed(endpoint);
-        next = endpoints.indexOf(endpoint) + 1;
-    }
-
-    /** {@return the configured endpoints and those of the members} */
-    public List<String> endpoints() {
-        return endpoints;
-    }
-
-    /** {@return whether the client was given an endpoint, and has not only learned it from the cluster} */
-    public boolean isConfigured(String endpoint) {
-        return configured.contains(endpoint);
-    }
-
-    /** {@return the id of the member at an endpoint, if it is known} */
-    public Optional<String> idOf(String endpoint) {
-        return addresses.idOf(endpoint);
     }
 
     /**
@@ -434,8 +258,8 @@ public final class Router implements AutoCloseable {
      * @throws HoldfastException.Unavailable if no node does
      */
     public long leaseTime(Duration callTimeout) throws InterruptedException {
-        findNode(callTimeout);
-        if (!hasRecentLeaseTime()) {
+        cluster.findNode(callTimeout);
+        if (!cluster.hasRecentLeaseTime()) {
             // That node has not caught up. With its time, the leader would refuse the request as too old.
             ListMembersResponse ofLeader = call(
                             ClusterServiceGrpc.getListMembersMethod(),
@@ -444,360 +268,11 @@ public final class Router implements AutoCloseable {
                             callTimeout)
                     .response();
             if (ofLeader.hasHeader()) {
-                learn(ofLeader.getHeader());
+                cluster.learn(ofLeader.getHeader());
             } else {
-                discover(callTimeout);
+                cluster.discover(callTimeout);
             }
         }
-        return leaseTime;
-    }
-
-    /**
-     * Searches for a node that answers, unless one has done so recently.
-     *
-     * @throws HoldfastException.Unavailable if none answers in time
-     */
-    public void findNode(Duration callTimeout) throws InterruptedException {
-        if (!hasRecentLeaseTime()) {
-            discover(callTimeout);
-        }
-    }
-
-    private boolean hasRecentLeaseTime() {
-        return hasLeaseTime && clock.nanoTime() - leaseTimeSeenAt <= LEASE_TIME_MAX_AGE_NANOS;
-    }
-
-    /** Makes the next call of {@link #leaseTime} ask a node, and take its answer even if that is an earlier time. */
-    public void forgetLeaseTime() {
-        hasLeaseTime = false;
-    }
-
-    /** Learns from the response of the leader where it is, and which lease time it is. */
-    public void learn(AnswerHeader header) {
-        if (selection.isOther(header.getClusterId())) {
-            survey();
-            return;
-        }
-        selection.adoptFirst(header.getClusterId(), connections::useCluster);
-        learnLeaseTime(header.getLeaseTime());
-        learnLeader(header.getNodeId());
-    }
-
-    /** Learns from a failed call whether the cluster may have been replaced. Does not block. */
-    public void learn(CallFailure failure) {
-        if (failure.reason() == ErrorReason.OTHER_CLUSTER) {
-            survey();
-        }
-    }
-
-    /**
-     * Asks all known addresses for their status, and changes to another cluster if that has replaced the present one.
-     */
-    private void survey() {
-        if (isClosed || clock.nanoTime() - surveyedAt < SURVEY_PAUSE_NANOS || !isSurveying.compareAndSet(false, true)) {
-            return;
-        }
-        surveyedAt = clock.nanoTime();
-        Set<String> all = selection.addresses();
-        Map<String, GetNodeStatusResponse> answers = new ConcurrentHashMap<>();
-        AtomicInteger open = new AtomicInteger(all.size());
-        for (String endpoint : all) {
-            requestStatus(endpoint, status -> answers.put(endpoint, status), () -> {
-                if (open.decrementAndGet() == 0) {
-                    try {
-                        surveyed(answers);
-                    } finally {
-                        isSurveying.set(false);
-                    }
-                }
-            });
-        }
-    }
-
-    private void surveyed(Map<String, GetNodeStatusResponse> answers) {
-        Optional<String> successor = selection.successor(answers, clock.nanoTime());
-        if (successor.isPresent()) {
-            changeTo(successor.get(), Objects.requireNonNull(answers.get(successor.get())));
-            onReplaced.run();
-            return;
-        }
-        answers.forEach((endpoint, status) -> {
-            if (selection.isOther(status.getClusterId()) && otherClusters.add(status.getClusterId())) {
-                LOG.warn(
-                        "{} is not used while it belongs to another cluster ({}, id {})",
-                        endpoint,
-                        status.getCluster(),
-                        status.getClusterId());
-            }
-        });
-    }
-
-    private synchronized void changeTo(String endpoint, GetNodeStatusResponse status) {
-        LOG.warn(
-                "The cluster was restored or replaced: its id is {} and no longer {}. All locks and sessions of this client are lost",
-                status.getClusterId(),
-                selection.id());
-        identity.reset();
-        foreign.clear();
-        addresses.clear();
-        leader = null;
-        forgetLeaseTime();
-        replacedAtIndex = status.getAppliedIndex();
-        selection.use(status.getClusterId(), connections::useCluster);
-        try {
-            learnMembers(endpoint, status);
-        } catch (ClusterIdentity.ForeignNode e) {
-            throw new IllegalStateException("the first node of a cluster cannot be foreign", e);
-        }
-    }
-
-    private void learnLeader(String nodeId) {
-        addresses.endpointOf(nodeId).ifPresent(endpoint -> {
-            // A follower forwards requests, so a client need not reach the leader itself.
-            if (!addresses.isDoubtful(endpoint)) {
-                leader = endpoint;
-            }
-        });
-    }
-
-    /** Some nodes are behind others, so the greatest lease time is the right one. */
-    private synchronized void learnLeaseTime(long seen) {
-        leaseTime = hasLeaseTime ? Math.max(leaseTime, seen) : seen;
-        leaseTimeSeenAt = clock.nanoTime();
-        hasLeaseTime = true;
-    }
-
-    /**
-     * Learns from the status of a node.
-     *
-     * @throws ClusterIdentity.ForeignNode if the configured nodes belong to several clusters
-     * @throws StatusRuntimeException if another cluster has appeared at the address of the node
-     */
-    private void learn(String from, GetNodeStatusResponse status) throws ClusterIdentity.ForeignNode {
-        if (selection.isOther(status.getClusterId())) {
-            ClusterIdentity.ForeignNode why = identity.reject(from, status);
-            survey();
-            if (!isOneCluster && ClusterSelection.hasLeader(status)) {
-                throw why;
-            }
-            throw Status.UNAVAILABLE.withDescription(why.getMessage()).asRuntimeException();
-        }
-        learnMembers(from, status);
-    }
-
-    private synchronized void learnMembers(String from, GetNodeStatusResponse status)
-            throws ClusterIdentity.ForeignNode {
-        if (selection.isOther(status.getClusterId())) {
-            return; // the client has just changed to another cluster
-        }
-        if (configured.size() > 1) {
-            identity.check(from, status, clock.nanoTime());
-        }
-        if (ClusterSelection.hasLeader(status)) {
-            selection.adoptFirst(status.getClusterId(), connections::useCluster);
-            selection.seen(from, status);
-        }
-        membersSeenAt.set(clock.nanoTime());
-        // A node that knows no leader may have been removed from the cluster. So its list only adds members.
-        Set<String> known = new LinkedHashSet<>(status.getLeaderId().isEmpty() ? endpoints : configured);
-        known.removeAll(foreign);
-        addresses.answered(from, status.getNodeId());
-        for (Member member : status.getMembersList()) {
-            addresses.announced(member.getNodeId(), member.getEndpoint());
-            addresses.endpointOf(member.getNodeId()).ifPresent(known::add);
-        }
-        endpoints = List.copyOf(known);
-        if (status.getServing() || !status.hasServing()) {
-            learnLeaseTime(status.getLeaseTime());
-        }
-        learnLeader(status.getLeaderId());
-    }
-
-    /**
-     * Checks before the first request that the configured nodes belong to one cluster. Otherwise two clients with the
-     * same endpoints in a different order could get the same lock from two clusters.
-     *
-     * @throws HoldfastException.InvalidArgument if they belong to several clusters
-     * @throws HoldfastException.Unavailable if no node answers
-     */
-    private void requireOneCluster(Duration callTimeout) throws InterruptedException {
-        if (isOneCluster) {
-            return;
-        }
-        if (configured.stream().noneMatch(identity::isVerified)) {
-            discover(callTimeout);
-        }
-        // Usually the first node has named all the others as members, and none is left to ask.
-        Map<String, Future<GetNodeStatusResponse>> asked = new LinkedHashMap<>();
-        for (String endpoint : configured) {
-            if (!identity.isVerified(endpoint)) {
-                asked.put(
-                        endpoint,
-                        ClusterServiceGrpc.newFutureStub(connections.to(endpoint))
-                                .withDeadlineAfter(STATUS_NANOS, TimeUnit.NANOSECONDS)
-                                .getNodeStatus(GetNodeStatusRequest.getDefaultInstance()));
-            }
-        }
-        for (Map.Entry<String, Future<GetNodeStatusResponse>> node : asked.entrySet()) {
-            try {
-                learn(node.getKey(), node.getValue().get());
-            } catch (ExecutionException | StatusRuntimeException e) {
-                LOG.debug("{} does not answer; it is verified before it is used", node.getKey(), e);
-            } catch (ClusterIdentity.ForeignNode e) {
-                throw new HoldfastException.InvalidArgument("endpoints", String.valueOf(e.getMessage()));
-            }
-        }
-        isOneCluster = true;
-    }
-
-    /**
-     * Checks that a node belongs to the cluster, and asks the node if that is not known yet.
-     *
-     * @throws StatusRuntimeException if it does not answer, or belongs to another cluster
-     */
-    public void verify(String endpoint, long limitNanos) {
-        if (configured.size() == 1 || identity.isVerified(endpoint)) {
-            return;
-        }
-        try {
-            learn(endpoint, status(endpoint, false, limitNanos));
-        } catch (ClusterIdentity.ForeignNode e) {
-            exclude(endpoint, e);
-            throw Status.UNAVAILABLE.withDescription(e.getMessage()).asRuntimeException();
-        }
-    }
-
-    private synchronized void exclude(String endpoint, ClusterIdentity.ForeignNode why) {
-        if (foreign.add(endpoint)) {
-            LOG.error("{} is not used: {}", endpoint, why.getMessage());
-            List<String> others =
-                    endpoints.stream().filter(it -> !it.equals(endpoint)).toList();
-            endpoints = others.isEmpty() ? endpoints : others;
-        }
-    }
-
-    /**
-     * Asks one node for its status.
-     *
-     * @param withDigest whether to include the digest of its state, for which it needs more time
-     * @throws HoldfastException.InvalidArgument if the node belongs to another cluster
-     */
-    public GetNodeStatusResponse statusOf(String endpoint, boolean withDigest) {
-        return statusOf(
-                endpoint, withDigest, Duration.ofNanos(withDigest ? RetrySchedule.ATTEMPT_NANOS : STATUS_NANOS));
-    }
-
-    /** As {@link #statusOf(String, boolean)}, with another time limit. */
-    public GetNodeStatusResponse statusOf(String endpoint, boolean withDigest, Duration limit) {
-        GetNodeStatusResponse status = status(endpoint, withDigest, limit.toNanos());
-        try {
-            learn(endpoint, status);
-        } catch (ClusterIdentity.ForeignNode e) {
-            throw new HoldfastException.InvalidArgument("endpoints", String.valueOf(e.getMessage()));
-        }
-        return status;
-    }
-
-    private GetNodeStatusResponse status(String endpoint, boolean withDigest, long limitNanos) {
-        return send(
-                ClusterServiceGrpc.getGetNodeStatusMethod(),
-                GetNodeStatusRequest.newBuilder().setDigest(withDigest).build(),
-                endpoint,
-                limitNanos,
-                Context.ROOT);
-    }
-
-    /** Asks one node after the other for its status until one answers. */
-    private void discover(Duration callTimeout) throws InterruptedException {
-        long end = clock.nanoTime() + callTimeout.toNanos();
-        int first = next;
-        long pause = RetrySchedule.FIRST_PAUSE_NANOS;
-        for (int i = 0; ; i++) {
-            requireOpen(Context.ROOT);
-            List<String> all = endpoints;
-            String endpoint = all.get(Math.floorMod(first + i, all.size()));
-            try {
-                learn(endpoint, status(endpoint, false, STATUS_NANOS));
-                return;
-            } catch (ClusterIdentity.ForeignNode e) {
-                exclude(endpoint, e);
-            } catch (StatusRuntimeException e) {
-                requireNotInterrupted();
-                CallFailure failure = diagnosed(endpoint, e);
-                if (failure.isDenied()) {
-                    throw failure.toException(false); // all nodes have the same access tokens
-                }
-                next = first + i + 1;
-                if (clock.nanoTime() - end >= 0) {
-                    throw new HoldfastException.Unavailable(
-                            false,
-                            "no node answered within " + callTimeout.toMillis() + " ms (last: " + endpoint + ": "
-                                    + failure.message() + ")" + tlsHint(endpoint, failure) + NEXT_STEP);
-                }
-            }
-            if (i % all.size() == all.size() - 1) {
-                clock.sleep(pause);
-                pause = Math.min(RetrySchedule.MAX_PAUSE_NANOS, pause * 2);
-            }
-        }
-    }
-
-    /** Asks a node that has just answered for the members, if the list is old. Does not wait for the response. */
-    public void refreshMembers(String endpoint) {
-        long seen = membersSeenAt.get();
-        long now = clock.nanoTime();
-        if (now - seen < MEMBERS_MAX_AGE_NANOS || !membersSeenAt.compareAndSet(seen, now)) {
-            return;
-        }
-        requestStatus(endpoint);
-        endpoints.stream().filter(addresses::isDoubtful).forEach(this::requestStatus);
-        if (configured.size() > 1) {
-            // Renewals go to verified nodes only, and cannot wait until a node is verified.
-            configured.stream()
-                    .filter(it -> !identity.isVerified(it) && !foreign.contains(it))
-                    .forEach(this::requestStatus);
-        }
-    }
-
-    private void requestStatus(String endpoint) {
-        requestStatus(
-                endpoint,
-                status -> {
-                    try {
-                        learn(endpoint, status);
-                    } catch (ClusterIdentity.ForeignNode e) {
-                        exclude(endpoint, e);
-                    } catch (StatusRuntimeException e) {
-                        LOG.debug("The members of {} are ignored", endpoint, e);
-                    }
-                },
-                () -> {});
-    }
-
-    /**
-     * Asks a node for its status without waiting.
-     *
-     * @param done runs after the response, and also if there is none
-     */
-    private void requestStatus(String endpoint, Consumer<GetNodeStatusResponse> answered, Runnable done) {
-        // Outside of the caller's gRPC context, which may be cancelled before the response arrives.
-        Context.ROOT.run(() -> ClusterServiceGrpc.newStub(connections.to(endpoint))
-                .withDeadlineAfter(STATUS_NANOS, TimeUnit.NANOSECONDS)
-                .getNodeStatus(GetNodeStatusRequest.getDefaultInstance(), new StreamObserver<>() {
-                    @Override
-                    public void onNext(GetNodeStatusResponse status) {
-                        answered.accept(status);
-                    }
-
-                    @Override
-                    public void onError(Throwable failure) {
-                        done.run();
-                    }
-
-                    @Override
-                    public void onCompleted() {
-                        done.run();
-                    }
-                }));
+        return cluster.leaseTime();
     }
 }

@@ -138,7 +138,7 @@ public final class LeaseStream implements RenewalSender {
 
     private Stream stream() {
         Stream present = stream;
-        String endpoint = router.renewalTarget();
+        String endpoint = router.cluster().renewalTarget();
         boolean shouldMove = present != null
                 && !present.endpoint.equals(endpoint)
                 && clock.nanoTime() - present.openedNanos > MOVE_NANOS;
@@ -178,11 +178,11 @@ public final class LeaseStream implements RenewalSender {
         RenewalBatch batch = sent;
         sent = null;
         CallFailure failure = CallFailure.of(why);
-        router.learn(failure);
+        router.cluster().learn(failure);
         if (batch != null && failure.isInvalidRequest()) {
             refused(batch, failure);
         } else {
-            router.skip(ended.endpoint);
+            router.cluster().skip(ended.endpoint);
             if (batch != null) {
                 LOG.warn(
                         "{} did not renew {} leases; trying the next node: {}",
@@ -244,8 +244,8 @@ public final class LeaseStream implements RenewalSender {
             RenewLeasesResponse leases = response.getLeases();
             // At once, and not only when the watchdog has time.
             batch.extendLeases(leases);
-            router.learn(leases.getHeader());
-            router.refreshMembers(endpoint);
+            router.cluster().learn(leases.getHeader());
+            router.cluster().refreshMembers(endpoint);
             agenda.soon(() -> answered(batch, leases));
         }
 

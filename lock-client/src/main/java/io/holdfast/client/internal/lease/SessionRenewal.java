@@ -56,7 +56,7 @@ public final class SessionRenewal {
         Router.Answered<RenewSessionsResponse> answered =
                 router.call(SessionServiceGrpc.getRenewSessionsMethod(), request, 0, router.timeout());
         AnswerHeader header = answered.response().getHeader();
-        router.learn(header);
+        router.cluster().learn(header);
         return answered.response().getGoneCount() > 0
                 ? Optional.empty()
                 : Optional.of(new Router.Answered<>(header, answered.sent()));

@@ -98,11 +98,11 @@ class ClusterIdentityTest {
         change(router);
         isDown = false;
         for (int i = 0; i < 4; i++) {
-            router.skip(router.target());
+            router.cluster().skip(router.cluster().target());
             change(router);
         }
         assertThat(other.asked).isEmpty();
-        assertThat(router.endpoints()).doesNotContain("m1:1");
+        assertThat(router.cluster().endpoints()).doesNotContain("m1:1");
     }
 
     @Test
@@ -111,7 +111,7 @@ class ClusterIdentityTest {
         change(router);
         prod.cluster = "restored";
         for (int i = 0; i < 4; i++) {
-            router.skip(router.target());
+            router.cluster().skip(router.cluster().target());
             change(router);
         }
         assertThat(prod.asked).hasSize(5);

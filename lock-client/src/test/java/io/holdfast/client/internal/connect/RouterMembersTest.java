@@ -35,18 +35,18 @@ class RouterMembersTest {
     @Test
     void a_busy_client_notices_new_and_removed_members() throws Exception {
         call();
-        assertThat(router.endpoints()).containsExactly("n1:1");
+        assertThat(router.cluster().endpoints()).containsExactly("n1:1");
 
         clock.passMillis(5_000);
         call();
-        await().untilAsserted(() -> assertThat(router.endpoints()).containsExactly("n1:1", "n2:1", "n3:1"));
+        await().untilAsserted(() -> assertThat(router.cluster().endpoints()).containsExactly("n1:1", "n2:1", "n3:1"));
 
         nodes.members.removeIf(member -> member.getNodeId().equals("n2"));
         call();
-        assertThat(router.endpoints()).contains("n2:1");
+        assertThat(router.cluster().endpoints()).contains("n2:1");
         clock.passMillis(5_000);
         call();
-        await().untilAsserted(() -> assertThat(router.endpoints()).containsExactly("n1:1", "n3:1"));
+        await().untilAsserted(() -> assertThat(router.cluster().endpoints()).containsExactly("n1:1", "n3:1"));
     }
 
     @Test
@@ -62,7 +62,7 @@ class RouterMembersTest {
         clock.passMillis(5_000);
         call();
 
-        await().untilAsserted(() -> assertThat(router.endpoints()).containsExactly("n1:1", "n2:1", "n3:1"));
+        await().untilAsserted(() -> assertThat(router.cluster().endpoints()).containsExactly("n1:1", "n2:1", "n3:1"));
     }
 
     @ParameterizedTest

@@ -1,0 +1,169 @@
+package io.holdfast.client.internal.connect;
+
+import io.grpc.Channel;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.client.HoldfastException;
+import io.holdfast.client.internal.protocol.CallFailure;
+import io.holdfast.client.spi.ClientClock;
+import io.holdfast.client.spi.Endpoints;
+import io.holdfast.v1.AnswerHeader;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.GetNodeStatusRequest;
+import io.holdfast.v1.GetNodeStatusResponse;
+import io.holdfast.v1.ListMembersRequest;
+import io.holdfast.v1.ListMembersResponse;
+import io.holdfast.v1.Member;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Sends one request to one node, and explains why an endpoint does not answer. Never retries. Thread safe. */
+final class NodeCalls {
+    /** Time limit for the status of a node. */
+    static final long STATUS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final List<String> configured;
+    private final Endpoints connections;
+    private final ClientClock clock;
+
+    // What was found at endpoints that do not use gRPC; an empty text if nothing was found.
+    private final Map<String, String> diagnoses = new ConcurrentHashMap<>();
+
+    // Set once.
+    private volatile boolean isClosed;
+
+    NodeCalls(List<String> configured, Endpoints connections, ClientClock clock) {
+        this.configured = configured;
+        this.connections = connections;
+        this.clock = clock;
+    }
+
+    /**
+     * Sends a request outside of the caller's gRPC context: if the application cancels that one, a lock must still be
+     * released.
+     */
+    <Q, R> R send(MethodDescriptor<Q, R> method, Q request, String endpoint, long limitNanos, Context context) {
+        long sentNanos = clock.nanoTime();
+        Context before = context.attach();
+        try {
+            return connections.call(endpoint, method, request, Duration.ofNanos(limitNanos));
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                connections.noAnswer(endpoint, clock.nanoTime() - sentNanos);
+            }
+            throw e;
+        } finally {
+            context.detach(before);
+        }
+    }
+
+    /** Asks a node for its status, and waits for the response. */
+    GetNodeStatusResponse status(String endpoint, boolean withDigest, long limitNanos) {
+        return send(
+                ClusterServiceGrpc.getGetNodeStatusMethod(),
+                GetNodeStatusRequest.newBuilder().setDigest(withDigest).build(),
+                endpoint,
+                limitNanos,
+                Context.ROOT);
+    }
+
+    /**
+     * Asks a node for its status without waiting.
+     *
+     * @param done runs after the response, and also if there is none
+     */
+    void requestStatus(String endpoint, Consumer<GetNodeStatusResponse> answered, Runnable done) {
+        // Outside of the caller's gRPC context, which may be cancelled before the response arrives.
+        Context.ROOT.run(() -> ClusterServiceGrpc.newStub(connections.to(endpoint))
+                .withDeadlineAfter(STATUS_NANOS, TimeUnit.NANOSECONDS)
+                .getNodeStatus(GetNodeStatusRequest.getDefaultInstance(), new StreamObserver<>() {
+                    @Override
+                    public void onNext(GetNodeStatusResponse status) {
+                        answered.accept(status);
+                    }
+
+                    @Override
+                    public void onError(Throwable failure) {
+                        done.run();
+                    }
+
+                    @Override
+                    public void onCompleted() {
+                        done.run();
+                    }
+                }));
+    }
+
+    /**
+     * Finds out what is at an endpoint that does not use gRPC.
+     *
+     * @throws HoldfastException.InvalidArgument if that is true of all configured endpoints
+     */
+    CallFailure diagnosed(String endpoint, StatusRuntimeException e) {
+        CallFailure failure = CallFailure.of(e);
+        if (!failure.isOtherProtocol()) {
+            return failure;
+        }
+        String diagnosis = diagnoses.computeIfAbsent(
+                endpoint, it -> connections.diagnose(it).orElse(""));
+        if (diagnosis.isEmpty()) {
+            return failure;
+        }
+        if (configured.stream().allMatch(it -> !diagnoses.getOrDefault(it, "").isEmpty())) {
+            throw new HoldfastException.InvalidArgument("endpoints", diagnosis);
+        }
+        return failure.withMessage(diagnosis);
+    }
+
+    /** {@return what is wrong with TLS, as the end of a message; empty if nothing is} */
+    String tlsHint(String endpoint, CallFailure failure) {
+        return !failure.isBrokenConnection()
+                ? ""
+                : connections.diagnoseTls(endpoint).map(it -> "; " + it.message()).orElse("");
+    }
+
+    static void requireNotInterrupted() throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException("interrupted while waiting for a response");
+        }
+    }
+
+    /** Throws {@link HoldfastException.ClientClosed} if the client is closed, or the context is cancelled. */
+    void requireOpen(Context context) {
+        if (isClosed || context.isCancelled()) {
+            throw new HoldfastException.ClientClosed();
+        }
+    }
+
+    boolean isClosed() {
+        return isClosed;
+    }
+
+    void close() {
+        isClosed = true;
+        connections.close();
+    }
+}
