@@ -3,8 +3,9 @@ import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
 import { abandonAtExit, forget } from "./exit.js";
-import { MAX_ATTEMPT_MS, type Answer, type Body, type Nodes } from "./nodes.js";
+import type { Answer, Body, Nodes } from "./nodes.js";
 import { Request, abandon, newId } from "./request.js";
+import * as timing from "./timing.js";
 
 export interface LockOptions {
   /** The time for which the lock outlives a holder that has died. The default is 10 s. */
@@ -31,9 +32,7 @@ export const MAX_TTL_MS = 400 * 86_400_000;
 const OPTIONS = ["ttlMs", "waitMs", "signal", "shared", "capacity", "permits", "value", "label", "progressWithinMs"];
 const MAX_OPEN_WAITS = 32; // requests that a node keeps open until the grant; further waits poll
 const MAX_WAITS_PER_LOCK = 4; // in the queue of the cluster; further ones queue in this process
-const MAX_OPEN_MS = 5000;
-const MAX_POLL_PAUSE_MS = 1000;
-const MIN_ATTEMPT_MS = 500;
+const MAX_LOCAL_PAUSE_MS = 60_000; // in the queue of this process, because a timer cannot wait for ever
 
 /** @internal */
 export function checkOptions(options: LockOptions): LockOptions {
@@ -103,7 +102,9 @@ export class Acquire {
     if (queue.push(this) <= MAX_WAITS_PER_LOCK) this.#turn.abort();
     abandonAtExit(this.request, this.nodes, () => this.cancel(new HoldfastError("the program ends", "CANCELLED")));
     try {
-      while (this.#leftMs && !this.#turn.signal.aborted) await pause(Math.min(this.#leftMs, 60_000), this.#turn.signal);
+      while (this.#leftMs && !this.#turn.signal.aborted) {
+        await pause(Math.min(this.#leftMs, MAX_LOCAL_PAUSE_MS), this.#turn.signal);
+      }
       for (;;) {
         const grant = await this.#step();
         this.#cancelled.signal.throwIfAborted();
@@ -147,9 +148,7 @@ export class Acquire {
     if (granted) return this.#onGranted(answer);
     if (notGranted) throw this.#refusal(notGranted);
     if (ended) return this.#onEnded(ended.how);
-    this.#holder = waiting?.holder?.ownerLabel ?? "";
-    const pollMs = Math.min(MAX_POLL_PAUSE_MS, this.request.ttlMs / 3, this.#leftMs + 50);
-    if (!isOpen) await pause(pollMs, this.#cancelled.signal);
+    return this.#onWaiting(waiting, isOpen);
   }
 
   async #send(isOpen: boolean): Promise<Answer> {
@@ -158,14 +157,13 @@ export class Acquire {
     signal.throwIfAborted();
     if (!request.tag) {
       const issuedAt = nodes.recentLeaseTime() ?? (await nodes.askLeaseTime(signal));
-      this.#body.waitMs = this.#leftMs > 1e12 ? -1 : Math.ceil(this.#leftMs);
+      this.#body.waitMs = this.#leftMs > timing.ENDLESS_WAIT_MS ? -1 : Math.ceil(this.#leftMs);
       request.tag = { id: newId(), issuedAt };
     }
     // The first answer comes before the end of the wait, because only that one names the holder.
     const firstWithinMs = this.#isQueued ? Infinity : this.#leftMs / 2;
-    const blockMs = (isOpen && Math.floor(Math.min(request.ttlMs / 3, MAX_OPEN_MS, firstWithinMs))) || 1;
-    const { timeoutMs } = nodes.settings;
-    const answerMs = Math.min(Math.max(request.ttlMs / 5, MIN_ATTEMPT_MS), timeoutMs / 3, MAX_ATTEMPT_MS);
+    const blockMs = isOpen ? timing.openTime(request.ttlMs, firstWithinMs) : timing.NOT_OPEN_MS;
+    const answerMs = timing.answerTime(request.ttlMs, nodes.settings.timeoutMs);
     const body = { ...this.#body, tag: request.tag, blockMs };
     return nodes.call(`${request.path}/acquire`, body, { attemptMs: blockMs + answerMs, signal });
   }
@@ -176,7 +174,7 @@ export class Acquire {
     } else if (!(error instanceof Unavailable && this.#isQueued && this.#leftMs)) {
       throw error;
     }
-    return sleep(50);
+    return sleep(timing.PAUSE_AFTER_ERROR_MS);
   }
 
   /** After a slow answer, the same request renews the lease or reports its end. */
@@ -185,6 +183,11 @@ export class Acquire {
     if (this.#isOverdue) {
       throw new Unavailable(`the answers about ${this.request.title} take too long for its TTL`, "UNAVAILABLE", true);
     }
+  }
+
+  async #onWaiting(waiting: Body["waiting"], wasOpen: boolean): Promise<void> {
+    this.#holder = waiting?.holder?.ownerLabel ?? "";
+    if (!wasOpen) await pause(timing.pollPause(this.request.ttlMs, this.#leftMs), this.#cancelled.signal);
   }
 
   #onEnded(how: string): void {

@@ -2,8 +2,9 @@
 import { uptime } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LockLost, Unavailable, UsageError } from "./errors.js";
-import { MAX_ATTEMPT_MS, type Answer, type Nodes, type Route, type WireNotice } from "./nodes.js";
+import type { Answer, Nodes, Route, WireNotice } from "./nodes.js";
 import { release, warn, type Request } from "./request.js";
+import * as timing from "./timing.js";
 
 const MAX_RENEWALS = 500; // in one request, so that long names fit
 const CLOCK_SLACK_MS = 1000; // some systems count their uptime in seconds
@@ -47,7 +48,7 @@ export class Lease {
 
   extend(sent: Answer["sent"], notices: WireNotice[]): void {
     const ms = Math.min(this.request.ttlMs, ...notices.map((it) => Number(it.remainingMs ?? 0)));
-    this.#usableMs = ms * 0.99 - Math.min(100, ms / 20); // less the clock drift and a margin
+    this.#usableMs = timing.usableTime(ms);
     [this.#sent, this.refusedAt] = [sent, undefined];
     this.#watch();
     if (notices[0] && !this.notice) {
@@ -193,7 +194,7 @@ class RenewalGroup {
     const holds = named.map(({ lease: { request, token }, name }) => {
       return { ownerId: request.owner, name, token, ttlMs: request.ttlMs };
     });
-    const ms = Math.min(MAX_ATTEMPT_MS, ...due.map((it) => it.request.ttlMs / 5));
+    const ms = timing.renewalTime(Math.min(...due.map((it) => it.request.ttlMs)));
     try {
       const { body, sent } = await this.nodes.call("leases/renew", { holds }, { timeoutMs: ms, attemptMs: ms }, route);
       this.#isFailing = false;

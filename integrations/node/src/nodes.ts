@@ -7,6 +7,7 @@ import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { Denied, HoldfastError, InvalidArgument, Unavailable, checkKeys, millis } from "./errors.js";
+import * as timing from "./timing.js";
 
 /** A setting that is not given comes from its variable, such as `HOLDFAST_ACCESS_TOKEN` or `HOLDFAST_TLS_CA`. */
 export interface Settings {
@@ -73,7 +74,6 @@ interface Limits {
   signal?: AbortSignal;
 }
 
-export const MAX_ATTEMPT_MS = 3000; // for one node, so that a frozen one leaves time for the others
 const LAST_OPINION_MS = 500; // for the id of a node, after most addresses have agreed
 const LEASE_TIME_MAX_AGE_MS = 10_000;
 const MAX_EVENT_WAIT_MS = 5000;
@@ -181,11 +181,11 @@ export class Nodes {
 
   /** Repeats a request at one node after the other, until one answers. */
   async call(path: string, body: object | null, limits: Limits = {}, route = this.route): Promise<Answer> {
-    const { timeoutMs = this.settings.timeoutMs, attemptMs = Math.min(timeoutMs / 3, MAX_ATTEMPT_MS), signal } = limits;
+    const { timeoutMs = this.settings.timeoutMs, attemptMs = timing.attemptTime(timeoutMs), signal } = limits;
     const end = performance.now() + timeoutMs;
     const problems = new Map<string, string>();
     let mayHaveHappened = false;
-    for (let pauseMs = 10; ; pauseMs = Math.min(2 * pauseMs, 200)) {
+    for (let pauseMs = timing.FIRST_RETRY_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, timing.MAX_RETRY_PAUSE_MS)) {
       signal?.throwIfAborted();
       const node = route.node;
       try {
@@ -240,7 +240,7 @@ export class Nodes {
     let agreeing = 1;
     for (const [node, url] of this.urls.entries()) {
       if (node === first) continue;
-      const ms = 2 * agreeing > this.urls.length ? LAST_OPINION_MS : MAX_ATTEMPT_MS;
+      const ms = 2 * agreeing > this.urls.length ? LAST_OPINION_MS : timing.MAX_ATTEMPT_MS;
       const other = (await this.#exchange(this.route, node, "node", null, ms).catch(() => {}))?.body.clusterId;
       if (other && other !== cluster) {
         const both = `${this.urls[first]!.origin} belongs to the cluster ${cluster}, and ${url.origin} to ${other}`;

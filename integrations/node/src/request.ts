@@ -1,6 +1,7 @@
 // The request for one lock or several, and how to end it.
 import { randomBytes } from "node:crypto";
 import type { Body, Nodes } from "./nodes.js";
+import * as timing from "./timing.js";
 
 export const newId = (): string => randomBytes(16).toString("base64");
 
@@ -26,7 +27,7 @@ export class Request {
 
 /** Sends a request that ends a hold or a wait. If it fails, the lease ends it a little later. */
 async function tryCall(nodes: Nodes, verb: string, request: Request, fields: object): Promise<Body> {
-  const timeoutMs = Math.min(nodes.settings.timeoutMs, Math.max(request.ttlMs, 1000));
+  const timeoutMs = timing.releaseTime(request.ttlMs, nodes.settings.timeoutMs);
   try {
     return (await nodes.call(`${request.path}/${verb}`, { ...request.subject, ...fields }, { timeoutMs })).body;
   } catch (error) {

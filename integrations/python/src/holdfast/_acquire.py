@@ -11,18 +11,17 @@ from contextlib import contextmanager
 from datetime import timedelta
 from typing import TypedDict, Union
 
+from . import _timing as timing
 from ._errors import HoldfastError, InvalidArgument, NotAcquired, Unavailable
 from ._leases import Lease, Leases, Request, Signal, new_id
-from ._nodes import MAX_ATTEMPT_SECONDS, Answer, Json, Nodes, now
+from ._nodes import Answer, Json, Nodes, now
 
 Seconds = Union[float, timedelta]
 
 MAX_OPEN_WAITS = 32  # requests that a node keeps open until the grant; further waits poll
 _MAX_WAITS_PER_LOCK = 4  # in the queue of the cluster; further ones queue in this process
 _MAX_TTL_SECONDS = 400 * 86_400
-_MAX_OPEN_SECONDS = 5
-_MAX_POLL_PAUSE = 1
-_MIN_ATTEMPT_SECONDS = 0.5
+_MAX_LOCAL_PAUSE = 60  # in the queue of this process, because a timer cannot wait for ever
 
 
 class _CommonOptions(TypedDict, total=False):
@@ -154,7 +153,7 @@ class Acquire:
             is_first = len(queue) <= _MAX_WAITS_PER_LOCK
         try:
             if is_first or process.is_closed:
-                self._turn.set()
+                self.begin_turn()
             yield
         finally:
             with process.lock:
@@ -163,11 +162,17 @@ class Acquire:
                 if not queue:
                     del process.queues[key]
             for it in first:
-                it._turn.set()
+                it.begin_turn()
+
+    def begin_turn(self) -> None:
+        """Lets this call leave the queue of the process, and enter that of the cluster."""
+        self._turn.set()
 
     def next_pause(self) -> tuple[Signal, float]:
         """Returns the longest pause before the next step, and the signal that ends it early."""
-        return (self._cancelled, self._pause) if self._turn.is_set() else (self._turn, min(self._left(), 60))
+        if self._turn.is_set():
+            return self._cancelled, self._pause
+        return self._turn, min(self._left(), _MAX_LOCAL_PAUSE)
 
     def step(self, started: float) -> None:
         """Sends one request, and sets `lease` after a grant. The time limit for finding a node began at `started`."""
@@ -177,7 +182,7 @@ class Acquire:
             return
         is_open = self._left() > 0 and self._process.open_waits.acquire(blocking=False)
         try:
-            answer = self._send(is_open, max(started + self._process.timeout - now(), _MIN_ATTEMPT_SECONDS))
+            answer = self._send(is_open, max(started + self._process.timeout - now(), timing.MIN_ATTEMPT))
         except HoldfastError as e:
             self._on_error(e)
             return
@@ -193,8 +198,7 @@ class Acquire:
         elif "ended" in body:
             self._on_ended(body["ended"])
         else:
-            self._holder = body.get("waiting", {}).get("holder", {}).get("ownerLabel", "")
-            self._pause = 0 if is_open else min(_MAX_POLL_PAUSE, self.request.ttl / 3, self._left() + 0.05)
+            self._on_waiting(body.get("waiting", {}), is_open)
         if not self.lease and self._is_over():
             self._process.abandon(self.request)  # the cancellation can have come before the request had its tag
             self._is_queued = False
@@ -204,12 +208,12 @@ class Acquire:
         nodes, route = process.nodes, process.route
         if not request.tag:
             lease_time = nodes.recent_lease_time() or nodes.ask_lease_time(route, timeout, self._is_over)
-            self._body["waitMs"] = -1 if self._left() > 1e9 else math.ceil(self._left() * 1000)
+            self._body["waitMs"] = -1 if self._left() > timing.ENDLESS_WAIT else math.ceil(self._left() * 1000)
             request.tag = {"id": new_id(), "issuedAt": lease_time}
         # The first answer comes before the end of the wait, because only that one names the holder.
         first_within = math.inf if self._is_queued else self._left() / 2
-        open_for = max(min(request.ttl / 3, _MAX_OPEN_SECONDS, first_within) if is_open else 0, 0.001)
-        answer_within = min(max(request.ttl / 5, _MIN_ATTEMPT_SECONDS), process.timeout / 3, MAX_ATTEMPT_SECONDS)
+        open_for = timing.open_time(request.ttl, first_within) if is_open else timing.NOT_OPEN
+        answer_within = timing.answer_time(request.ttl, process.timeout)
         body = {**self._body, "tag": request.tag, "blockMs": round(open_for * 1000)}
         return nodes.call(route, f"{request.path}/acquire", body, timeout, open_for + answer_within, self._is_over)
 
@@ -220,7 +224,7 @@ class Acquire:
             self.request.tag = None  # it has no hold and no place, or it would have been recognized
         elif not (isinstance(error, Unavailable) and self._is_queued and self._left()):
             raise error
-        self._pause = 0.05
+        self._pause = timing.PAUSE_AFTER_ERROR
 
     def _on_granted(self, answer: Answer) -> None:
         if now() - answer.sent >= self.request.ttl / 2:
@@ -236,6 +240,10 @@ class Acquire:
                 self._process.open.add(lease)
         if self._is_renewed:
             self._process.renew(lease)
+
+    def _on_waiting(self, waiting: Json, was_open: bool) -> None:
+        self._holder = waiting.get("holder", {}).get("ownerLabel", "")
+        self._pause = 0 if was_open else timing.poll_pause(self.request.ttl, self._left())
 
     def _on_ended(self, ended: Json) -> None:
         if ended.get("how") == "TIMED_OUT" or not self._left():

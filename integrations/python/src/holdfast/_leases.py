@@ -12,8 +12,9 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple, Union
 
+from . import _timing as timing
 from ._errors import HoldfastError, LockLost, Unavailable, UsageError
-from ._nodes import MAX_ATTEMPT_SECONDS, Answer, Json, Nodes, Route, now
+from ._nodes import Answer, Json, Nodes, Route, now
 
 if TYPE_CHECKING:
     import asyncio
@@ -86,7 +87,7 @@ class Lease:
     def extend(self, sent: float, notices: list[Json]) -> None:
         seconds = min([self.request.ttl, *(int(it.get("remainingMs", 0)) / 1000 for it in notices)])
         self.renewed_at, self.refused_at = sent, None
-        self.deadline = sent + seconds * 0.99 - min(0.1, seconds / 20)  # less the clock drift and a margin
+        self.deadline = sent + timing.usable_time(seconds)
         if notices and not self.notice:
             self.notice = Notice(notices[0].get("reason", ""), notices[0].get("by", ""))
             self.revoked.set()
@@ -220,7 +221,7 @@ class Leases:
 
     def _try_call(self, verb: str, request: Request, fields: Json) -> Json:
         """Sends a request that ends a hold or a wait. If it fails, the lease ends it a little later."""
-        timeout = min(self.timeout, max(request.ttl, 1))
+        timeout = timing.release_time(request.ttl, self.timeout)
         try:
             return self.nodes.call(self.route, f"{request.path}/{verb}", {**request.subject, **fields}, timeout).body
         except HoldfastError as e:
@@ -288,14 +289,14 @@ class RenewalGroup:
             {"ownerId": it.request.owner, "name": name, "token": str(it.token), "ttlMs": round(it.request.ttl * 1000)}
             for it, name in named
         ]
-        timeout = min(MAX_ATTEMPT_SECONDS, *(it.request.ttl / 5 for it in due))
+        timeout = timing.renewal_time(min(it.request.ttl for it in due))
         try:
             answer = self._leases.nodes.call(self._route, "leases/renew", {"holds": holds}, timeout, timeout)
         except Unavailable as e:
             if not self._is_failing:
                 log.warning("Cannot renew %d locks, such as %s: %s", len(due), due[0].request.title, e)
             self._is_failing = True
-            time.sleep(min(self._tick, 0.2))
+            time.sleep(min(self._tick, timing.MAX_RETRY_PAUSE))
         except HoldfastError as e:
             self._find_refused(due, e)
         else:

@@ -17,11 +17,11 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import SplitResult, urlencode, urlsplit
 
+from . import _timing as timing
 from ._errors import Denied, HoldfastError, InvalidArgument, Unavailable
 
 Json = dict[str, Any]
 
-MAX_ATTEMPT_SECONDS = 3  # for one node, so that a frozen one leaves time for the others
 _LAST_OPINION_SECONDS = 0.5  # for the id of a node, after most addresses have agreed
 _LEASE_TIME_MAX_AGE = 10
 _MAX_EVENT_WAIT = 5
@@ -140,11 +140,11 @@ class Nodes:
         end = now() + timeout
         problems: dict[str, str] = {}
         may_have_happened = False
-        pause = 0.01
+        pause = timing.FIRST_RETRY_PAUSE
         while True:
             node = route.node
             try:
-                return self._attempt(route, node, path, body, attempt_timeout or min(timeout / 3, MAX_ATTEMPT_SECONDS))
+                return self._attempt(route, node, path, body, attempt_timeout or timing.attempt_time(timeout))
             except HoldfastError as e:
                 e.may_have_happened = body is not None and (may_have_happened or e.may_have_happened)
                 raise
@@ -156,7 +156,7 @@ class Nodes:
                 details = "; ".join(f"{url}: {problem}" for url, problem in problems.items())
                 raise Unavailable(f"no node answers ({details})", "UNAVAILABLE", may_have_happened)
             time.sleep(pause)
-            pause = min(2 * pause, 0.2)
+            pause = min(2 * pause, timing.MAX_RETRY_PAUSE)
 
     def _attempt(self, route: Route, node: int, path: str, body: Json | None, timeout: float) -> Answer:
         sent = now()
@@ -190,7 +190,7 @@ class Nodes:
         """Adopts the cluster of the first answer, unless another address leads to another one."""
         agreeing = 1
         for node in (it for it in range(len(self._urls)) if it != first):
-            timeout = _LAST_OPINION_SECONDS if 2 * agreeing > len(self._urls) else MAX_ATTEMPT_SECONDS
+            timeout = _LAST_OPINION_SECONDS if 2 * agreeing > len(self._urls) else timing.MAX_ATTEMPT
             with suppress(_Retry):
                 other = self._exchange(route, node, "node", None, timeout)[1].get("clusterId")
                 if other and other != cluster:

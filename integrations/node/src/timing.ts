@@ -1,0 +1,51 @@
+// The time limits of requests and leases, in ms. `_timing.py` of the client for Python has the same rules.
+
+export const MAX_ATTEMPT_MS = 3000; // for one node, so that a frozen one leaves time for the others
+export const FIRST_RETRY_PAUSE_MS = 10; // doubles after each node that fails
+export const MAX_RETRY_PAUSE_MS = 200;
+export const PAUSE_AFTER_ERROR_MS = 50;
+export const NOT_OPEN_MS = 1; // asks a node to answer at once; with 0, it would choose the time itself
+export const ENDLESS_WAIT_MS = 1e12; // a longer wait is sent as one without a limit
+
+const MIN_ATTEMPT_MS = 500; // so that a busy node can answer, however short the TTL is
+const MAX_OPEN_MS = 5000;
+const MAX_POLL_PAUSE_MS = 1000;
+const AFTER_END_OF_WAIT_MS = 50;
+const MIN_RELEASE_MS = 1000;
+const CLOCK_RATE = 0.99; // the clock of the cluster can run 1 % faster than this one
+const MAX_MARGIN_MS = 100;
+
+/** How long a call waits for one node, so that it can try at least three. */
+export function attemptTime(timeoutMs: number): number {
+  return Math.min(timeoutMs / 3, MAX_ATTEMPT_MS);
+}
+
+/** How long a node can keep an acquire open. The next one renews the place in the queue in time. */
+export function openTime(ttlMs: number, firstAnswerWithinMs: number): number {
+  return Math.max(Math.floor(Math.min(ttlMs / 3, MAX_OPEN_MS, firstAnswerWithinMs)), NOT_OPEN_MS);
+}
+
+/** How long an acquire waits for a node after the open time. Another node must be reached within the TTL. */
+export function answerTime(ttlMs: number, timeoutMs: number): number {
+  return Math.min(Math.max(ttlMs / 5, MIN_ATTEMPT_MS), attemptTime(timeoutMs));
+}
+
+/** The pause of a wait that has no open request. The last poll comes just after the end of the wait. */
+export function pollPause(ttlMs: number, waitLeftMs: number): number {
+  return Math.min(MAX_POLL_PAUSE_MS, ttlMs / 3, waitLeftMs + AFTER_END_OF_WAIT_MS);
+}
+
+/** How long a renewal waits for one node, so that other nodes can be tried before the lease expires. */
+export function renewalTime(ttlMs: number): number {
+  return Math.min(ttlMs / 5, MAX_ATTEMPT_MS);
+}
+
+/** How long a release is repeated. After the TTL, the lease has expired anyway. */
+export function releaseTime(ttlMs: number, timeoutMs: number): number {
+  return Math.min(timeoutMs, Math.max(ttlMs, MIN_RELEASE_MS));
+}
+
+/** How long after its request a lease counts as held: less the clock drift and a margin. */
+export function usableTime(grantedMs: number): number {
+  return grantedMs * CLOCK_RATE - Math.min(MAX_MARGIN_MS, grantedMs / 20);
+}

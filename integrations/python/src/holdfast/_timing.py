@@ -1,0 +1,53 @@
+"""The time limits of requests and leases, in seconds. `timing.ts` of the client for Node.js has the same rules."""
+
+from __future__ import annotations
+
+MAX_ATTEMPT = 3  # for one node, so that a frozen one leaves time for the others
+MIN_ATTEMPT = 0.5  # so that a busy node can answer, however short the TTL is
+FIRST_RETRY_PAUSE = 0.01  # doubles after each node that fails
+MAX_RETRY_PAUSE = 0.2
+PAUSE_AFTER_ERROR = 0.05
+NOT_OPEN = 0.001  # asks a node to answer at once; with 0, it would choose the time itself
+ENDLESS_WAIT = 1e9  # a longer wait is sent as one without a limit
+
+_MAX_OPEN = 5
+_MAX_POLL_PAUSE = 1
+_AFTER_END_OF_WAIT = 0.05
+_MIN_RELEASE = 1
+_CLOCK_RATE = 0.99  # the clock of the cluster can run 1 % faster than this one
+_MAX_MARGIN = 0.1
+
+
+def attempt_time(timeout: float) -> float:
+    """Returns how long a call waits for one node, so that it can try at least three."""
+    return min(timeout / 3, MAX_ATTEMPT)
+
+
+def open_time(ttl: float, first_answer_within: float) -> float:
+    """Returns how long a node can keep an acquire open. The next one renews the place in the queue in time."""
+    return max(min(ttl / 3, _MAX_OPEN, first_answer_within), NOT_OPEN)
+
+
+def answer_time(ttl: float, timeout: float) -> float:
+    """Returns how long an acquire waits for a node after the open time. Another node must be reached within the TTL."""
+    return min(max(ttl / 5, MIN_ATTEMPT), attempt_time(timeout))
+
+
+def poll_pause(ttl: float, wait_left: float) -> float:
+    """Returns the pause of a wait that has no open request. The last poll comes just after the end of the wait."""
+    return min(_MAX_POLL_PAUSE, ttl / 3, wait_left + _AFTER_END_OF_WAIT)
+
+
+def renewal_time(ttl: float) -> float:
+    """Returns how long a renewal waits for one node, so that other nodes can be tried before the lease expires."""
+    return min(ttl / 5, MAX_ATTEMPT)
+
+
+def release_time(ttl: float, timeout: float) -> float:
+    """Returns how long a release is repeated. After the TTL, the lease has expired anyway."""
+    return min(timeout, max(ttl, _MIN_RELEASE))
+
+
+def usable_time(granted: float) -> float:
+    """Returns how long after its request a lease counts as held: less the clock drift and a margin."""
+    return granted * _CLOCK_RATE - min(_MAX_MARGIN, granted / 20)
