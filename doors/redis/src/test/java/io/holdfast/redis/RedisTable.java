@@ -1,5 +1,6 @@
 package io.holdfast.redis;
 
+import io.holdfast.door.testing.KeyspaceTable;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
@@ -19,24 +20,19 @@ import java.util.Map;
 import java.util.Optional;
 
 /** A lock table with the Redis keyspace, at a chosen feature level. */
-final class RedisTable {
-    static final long SECOND = 1_000_000_000L;
+final class RedisTable extends KeyspaceTable {
 
-    LockTable table = new LockTable(Limits.DEFAULT, List.of(ReplicatedKeyspace.TYPE));
-    long nowNanos;
-    long wallMillis = 1;
 
     /** The messages of all entries, in log order. */
     final List<KeyspaceMessage> messages = new ArrayList<>();
 
-    private long requests;
 
     RedisTable(int featureLevel) {
-        apply(List.of(new Command.RaiseFeatureLevel(featureLevel)));
+        super(featureLevel, List.of(ReplicatedKeyspace.TYPE));
     }
 
     List<Outcome> apply(List<Command> entry) {
-        var applied = table.apply(new Position(table.appliedIndex() + 1, nowNanos, wallMillis), entry);
+        var applied = applyEntry(entry);
         for (int i = -1; i < entry.size(); i++) {
             if (i >= 0 && applied.outcomes().get(i) instanceof Outcome.KeyspaceReply reply) {
                 reply.messages().forEach(message -> messages.add(KeyspaceMessage.decode(message)));
@@ -96,10 +92,6 @@ final class RedisTable {
         return all;
     }
 
-    RequestIdentity.Identified request() {
-        return new RequestIdentity.Identified(new RequestId(0, ++requests), nowNanos);
-    }
-
     /** Takes a lock as a client that does not use the Redis protocol. */
     void acquire(String name, String owner) {
         apply(List.of(
@@ -107,8 +99,7 @@ final class RedisTable {
     }
 
     void release(String name, String owner) {
-        apply(List.of(
-                new Command.Release(new LeaseOwner.OneShot(owner), new LockName(name), request(), Optional.empty())));
+        apply(List.of(releaseCommand(name, owner)));
     }
 
     /** Advances the lease time with an entry that has no commands. */
@@ -134,15 +125,5 @@ final class RedisTable {
 
     long bytes() {
         return table.keyspace(ReplicatedKeyspace.TYPE).bytes();
-    }
-
-    /** Continues from a snapshot, which must have the same state. */
-    void restart() {
-        var digest = table.digest();
-        table = LockTable.restore(
-                Limits.DEFAULT, table.takeChanges().store(), table.images(), List.of(ReplicatedKeyspace.TYPE));
-        if (!table.digest().equals(digest)) {
-            throw new AssertionError("the snapshot has another state");
-        }
     }
 }

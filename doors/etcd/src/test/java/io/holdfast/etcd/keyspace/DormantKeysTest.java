@@ -51,7 +51,7 @@ class DormantKeysTest {
         upgrade();
         assertThat(store.table.bytes()).isEqualTo(bytes);
 
-        store.apply(store.acquire("leader", "java"), store.acquire("job", "java"));
+        store.apply(store.acquireCommand("leader", "java"), store.acquireCommand("job", "java"));
 
         assertThat(List.of(holder("leader"), holder("job"))).containsExactly("etcd-key:a", "etcd:b");
         store.run(revoke(11));
@@ -66,7 +66,7 @@ class DormantKeysTest {
         store.run(createIfMissing("job/000a", 10));
         upgrade();
 
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         store.restart();
 
         assertThat(holder("job")).isEqualTo("etcd:000a");
@@ -77,7 +77,7 @@ class DormantKeysTest {
     void a_key_that_waits_for_an_etcd_holder_overtakes_the_waiters_of_other_protocols() {
         store.run(createIfMissing("job/a", 10));
         store.run(put("job/b", "", 11));
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         upgrade();
 
         store.run(revoke(10));
@@ -101,7 +101,7 @@ class DormantKeysTest {
 
     @Test
     void a_gate_shows_the_value_of_its_leader_after_the_upgrade() {
-        store.apply(store.acquire("job", "java", HoldTerms.PLAIN.withValue("host-1")));
+        store.apply(store.acquireCommand("job", "java", HoldTerms.PLAIN.withValue("host-1")));
         store.run(createIfMissing("job/a", 10));
 
         upgrade();
@@ -139,21 +139,21 @@ class DormantKeysTest {
 
     @Test
     void a_key_beside_a_holder_is_reported_until_one_of_them_ends() {
-        store.apply(store.acquire("leader", "java"));
+        store.apply(store.acquireCommand("leader", "java"));
         store.run(put("leader", "pg1", 10));
 
         upgrade();
 
         assertThat(store.table.conflicts(9)).containsExactly(new LockName("leader"));
         assertThat(store.run(put("leader", "pg2", 11)).getError()).contains("another client");
-        store.apply(store.acquire("leader", "later"), store.release("leader", "java"));
+        store.apply(store.acquireCommand("leader", "later"), store.releaseCommand("leader", "java"));
         assertThat(holder("leader")).isEqualTo("etcd-key:a");
         assertThat(store.table.conflicts(9)).isEmpty();
     }
 
     @Test
     void a_new_queue_key_behind_a_key_in_conflict_gets_a_gate() {
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         store.run(put("job/a", "", 10));
         upgrade();
 
@@ -167,13 +167,13 @@ class DormantKeysTest {
     @Test
     void a_key_beside_a_semaphore_is_reported_and_gets_the_lock_after_it() {
         HoldTerms permit = new HoldTerms(new HoldMode.Permits(1, 2));
-        store.apply(store.acquire("pool", "java", permit));
+        store.apply(store.acquireCommand("pool", "java", permit));
         store.run(put("pool", "", 10));
         upgrade();
         store.run(keepAlive(10));
         assertThat(store.table.conflicts(9)).containsExactly(new LockName("pool"));
 
-        store.apply(store.release("pool", "java"), store.acquire("pool", "later", permit));
+        store.apply(store.releaseCommand("pool", "java"), store.acquireCommand("pool", "later", permit));
 
         assertThat(holder("pool")).isEqualTo("etcd-key:a");
         assertThat(store.table.conflicts(9)).isEmpty();
@@ -181,7 +181,7 @@ class DormantKeysTest {
 
     @Test
     void the_upgrade_removes_the_ids_of_owners_from_gates() {
-        store.apply(store.acquire("job", "password"));
+        store.apply(store.acquireCommand("job", "password"));
         store.run(createIfMissing("job", 10));
         store.run(createIfMissing("job/b", 11));
         assertThat(store.read("job").toString()).contains("password");

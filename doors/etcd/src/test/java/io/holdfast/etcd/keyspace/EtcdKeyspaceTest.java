@@ -12,7 +12,7 @@ import static io.holdfast.etcd.keyspace.EtcdCommands.prefix;
 import static io.holdfast.etcd.keyspace.EtcdCommands.put;
 import static io.holdfast.etcd.keyspace.EtcdCommands.revoke;
 import static io.holdfast.etcd.keyspace.EtcdCommands.sender;
-import static io.holdfast.etcd.keyspace.EtcdTable.SECOND;
+import static io.holdfast.door.testing.KeyspaceTable.SECOND;
 import static io.holdfast.etcd.keyspace.KeyRange.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -71,7 +71,7 @@ class EtcdKeyspaceTest {
     @Test
     void a_queue_key_sees_a_gate_until_the_other_clients_ahead_are_done() {
         store.grant(10, 60);
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         EtcdCommand.Builder lock = createIfMissing("job/a", 10);
         lock.getTxnBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(prefix("job/")));
 
@@ -86,7 +86,7 @@ class EtcdKeyspaceTest {
                 .containsExactly("holdfast:hidden-38a0963a6364", "");
         assertThat(seen.get(0).getCreateRevision()).isLessThan(reply.getRevision());
         assertThat(seen.get(1).getCreateRevision()).isEqualTo(reply.getRevision());
-        store.apply(store.acquire("job", "later"), store.release("job", "java"));
+        store.apply(store.acquireCommand("job", "later"), store.releaseCommand("job", "java"));
         assertThat(store.keys("job/")).containsExactly("job/a");
         store.run(delete("job/a"));
         assertThat(store.holders("job").getFirst().owner()).hasToString("later");
@@ -95,7 +95,7 @@ class EtcdKeyspaceTest {
     @Test
     void clients_cannot_change_a_gate() {
         store.grant(10, 60);
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         store.run(createIfMissing("job/a", 10));
         String gate = store.keys("job/").getFirst();
 
@@ -105,19 +105,19 @@ class EtcdKeyspaceTest {
                         DeleteRangeRequest.newBuilder().setKey(bytes("job/")).setRangeEnd(bytes("job0"))));
 
         assertThat(store.keys("job/")).containsExactly(gate);
-        store.apply(store.release("job", "java"));
+        store.apply(store.releaseCommand("job", "java"));
         assertThat(store.keys("job/")).isEmpty();
     }
 
     @Test
     void a_single_key_fails_its_comparison_while_the_lock_is_in_use() {
         store.grant(10, 60);
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
 
         assertThat(store.run(createIfMissing("job", 10), TxnResponse.parser()).getSucceeded())
                 .isFalse();
         assertThat(store.keys("job")).containsExactly("job");
-        store.apply(store.release("job", "java"));
+        store.apply(store.releaseCommand("job", "java"));
         assertThat(store.run(createIfMissing("job", 10), TxnResponse.parser()).getSucceeded())
                 .isTrue();
         assertThat(store.holders("job").getFirst().owner()).hasToString("etcd-key:a");
@@ -162,13 +162,13 @@ class EtcdKeyspaceTest {
     @Test
     void a_waiting_call_gets_a_token_above_that_of_the_client_ahead() {
         store.grant(10, 60);
-        store.apply(store.acquire("job", "first"), store.acquire("job", "second"));
+        store.apply(store.acquireCommand("job", "first"), store.acquireCommand("job", "second"));
         Turn waiting = store.run(enqueue("job", 10, 1), Turn.parser());
-        store.apply(store.release("job", "first"));
+        store.apply(store.releaseCommand("job", "first"));
         long second = store.holders("job").getFirst().token().value();
 
         assertThat(store.run(check("job", waiting), Turn.parser()).getToken()).isZero();
-        store.apply(store.release("job", "second"));
+        store.apply(store.releaseCommand("job", "second"));
 
         assertThat(store.run(check("job", waiting), Turn.parser()).getToken())
                 .isGreaterThan(second)
@@ -278,7 +278,7 @@ class EtcdKeyspaceTest {
     @Test
     void a_txn_that_a_limit_stops_changes_nothing() {
         store.grant(10, 60);
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         putMany("many/", 20_000, 0);
         String digest = Long.toHexString(store.keyspace().digest());
         EtcdCommand.Builder txn = createIfMissing("job/a", 10);
@@ -312,7 +312,7 @@ class EtcdKeyspaceTest {
     @Test
     void the_limits_of_locks_apply_to_lock_keys() {
         store.grant(10, 60);
-        store.apply(new Command.SetLimit(Limit.LOCKS, 1, store.request()), store.acquire("job", "java"));
+        store.apply(new Command.SetLimit(Limit.LOCKS, 1, store.request()), store.acquireCommand("job", "java"));
 
         Outcome outcome = store.apply(EtcdTable.command(createIfMissing("other/a", 10)))
                 .outcomes()
@@ -430,7 +430,7 @@ class EtcdKeyspaceTest {
     void a_gate_for_a_principal_hides_the_id_of_the_other_owner() {
         Sender shop = sender("shop", "orders/");
         store.run(grantCommand(10, 60).setSender(shop));
-        store.apply(store.acquire("orders/1", "password"));
+        store.apply(store.acquireCommand("orders/1", "password"));
 
         store.run(createIfMissing("orders/1", 10).setSender(shop));
 

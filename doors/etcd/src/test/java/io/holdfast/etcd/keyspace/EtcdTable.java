@@ -1,5 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
+import io.holdfast.door.testing.KeyspaceTable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
@@ -27,19 +28,15 @@ import java.util.List;
 import java.util.Optional;
 
 /** A lock table with the etcd keyspace. Each command is a log entry. */
-public final class EtcdTable {
-    public static final long SECOND = 1_000_000_000L;
+public final class EtcdTable extends KeyspaceTable {
 
-    public LockTable table = new LockTable(Limits.DEFAULT, List.of(EtcdKeyspace.TYPE));
-    public long nowNanos;
-    private long requests;
 
     public EtcdTable() {
         this(FeatureLevel.NEWEST);
     }
 
     public EtcdTable(int featureLevel) {
-        apply(new Command.RaiseFeatureLevel(featureLevel));
+        super(featureLevel, List.of(EtcdKeyspace.TYPE));
     }
 
     void grant(long lease, long ttlSeconds) {
@@ -62,7 +59,7 @@ public final class EtcdTable {
     }
 
     public Applied apply(Command... entry) {
-        return table.apply(new Position(table.appliedIndex() + 1, nowNanos, 1), List.of(entry));
+        return applyEntry(List.of(entry));
     }
 
     public static Command command(EtcdCommand.Builder command) {
@@ -103,39 +100,5 @@ public final class EtcdTable {
     void pass(long nanos) {
         nowNanos += nanos;
         apply();
-    }
-
-    RequestIdentity.Identified request() {
-        return new RequestIdentity.Identified(new RequestId(0, ++requests), nowNanos);
-    }
-
-    /** Takes a lock, or waits for it, as a client of Holdfast. */
-    public Command acquire(String name, String owner) {
-        return acquire(name, owner, HoldTerms.PLAIN);
-    }
-
-    Command acquire(String name, String owner, HoldTerms terms) {
-        long hour = 3600 * SECOND;
-        return new Command.Acquire(
-                new LeaseOwner.OneShot(owner), new LockName(name), request(), hour, hour, "", terms, false, "");
-    }
-
-    public Command release(String name, String owner) {
-        return new Command.Release(new LeaseOwner.OneShot(owner), new LockName(name), request(), Optional.empty());
-    }
-
-    public List<HoldView> holders(String name) {
-        return table.lock(new LockName(name), 0).map(it -> it.holders()).orElse(List.of());
-    }
-
-    /** Continues from a snapshot of the whole store, which must give the same state. */
-    public void restart() {
-        String digest = table.digest();
-        long bytes = table.bytes();
-        table = LockTable.restore(
-                Limits.DEFAULT, table.takeChanges().store(), table.images(), List.of(EtcdKeyspace.TYPE));
-        if (!table.digest().equals(digest) || table.bytes() != bytes) {
-            throw new AssertionError("the store has another digest or size after a restart");
-        }
     }
 }

@@ -9,7 +9,7 @@ import static io.holdfast.etcd.keyspace.EtcdCommands.prefix;
 import static io.holdfast.etcd.keyspace.EtcdCommands.put;
 import static io.holdfast.etcd.keyspace.EtcdCommands.revoke;
 import static io.holdfast.etcd.keyspace.EtcdCommands.sender;
-import static io.holdfast.etcd.keyspace.EtcdTable.SECOND;
+import static io.holdfast.door.testing.KeyspaceTable.SECOND;
 import static io.holdfast.etcd.keyspace.KeyRange.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -53,7 +53,7 @@ class LeasedKeysTest {
     @Test
     void a_key_from_a_plain_put_holds_its_lock_until_it_is_deleted() {
         long revision = store.run(put("job", "pg1", 10)).getRevision();
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
 
         assertThat(holder().token().value()).isEqualTo(revision);
         store.run(put("job", "without a lease", 0));
@@ -65,7 +65,7 @@ class LeasedKeysTest {
     @Test
     void a_put_that_no_gate_can_stop_is_refused_and_changes_nothing() {
         store.run(put("job/b", "", 0));
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         long digest = store.keyspace().digest();
 
         assertThat(List.of(put("job", "", 10), put("job/a", "", 10), put("job/b", "", 11)))
@@ -77,7 +77,7 @@ class LeasedKeysTest {
     @Test
     void a_put_is_refused_behind_a_waiter_of_another_protocol() {
         store.run(put("job/a", "", 10));
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         store.run(createIfMissing("job/b", 11));
 
         assertThat(store.run(put("job/c", "", 12)).getError()).contains("another client");
@@ -85,19 +85,19 @@ class LeasedKeysTest {
 
     @Test
     void the_comparisons_of_a_txn_see_its_queue_gate() {
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         EtcdCommand.Builder tryLock = createIfMissing("job/a", 10);
         tryLock.getTxnBuilder()
                 .addCompare(Compare.newBuilder().setKey(bytes("job/")).setRangeEnd(bytes("job0")));
 
         assertThat(store.run(tryLock, TxnResponse.parser()).getSucceeded()).isFalse();
-        store.apply(store.release("job", "java"));
+        store.apply(store.releaseCommand("job", "java"));
         assertThat(store.run(tryLock, TxnResponse.parser()).getSucceeded()).isTrue();
     }
 
     @Test
     void a_put_that_reads_its_queue_in_the_same_txn_waits_behind_a_gate() {
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         EtcdCommand.Builder txn = createIfMissing("job/a", 10);
         txn.getTxnBuilder().clearCompare().addSuccess(RequestOp.newBuilder().setRequestRange(prefix("job/")));
 
@@ -187,7 +187,7 @@ class LeasedKeysTest {
     @Test
     void a_put_with_another_lease_passes_the_lock_on_with_its_revision_as_the_token() {
         store.run(createIfMissing("job", 10));
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
 
         long revision = store.run(put("job", "second", 11)).getRevision();
         store.run(revoke(10));
@@ -202,19 +202,19 @@ class LeasedKeysTest {
     @Test
     void a_single_key_that_gets_the_lease_of_its_name_requests_the_lock_above_it() {
         store.run(put("job/b", "", 10));
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         assertThat(store.run(put("job/b", "", 11)).getError()).contains("another client uses the lock job");
-        store.apply(store.release("job", "java"));
+        store.apply(store.releaseCommand("job", "java"));
 
         store.run(put("job/b", "", 11));
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
 
         assertThat(holder().owner()).hasToString("etcd:b");
     }
 
     @Test
     void a_hand_off_to_an_etcd_client_is_refused() {
-        store.apply(store.acquire("job", "java"));
+        store.apply(store.acquireCommand("job", "java"));
         store.run(createIfMissing("job/a", 10));
 
         Command handOff = new Command.HandOff(
@@ -257,7 +257,7 @@ class LeasedKeysTest {
         store.run(createIfMissing("job/b", 11));
         assertThat(values()).containsExactly("host-1", "host-1", "");
 
-        store.apply(store.release("job", "first"));
+        store.apply(store.releaseCommand("job", "first"));
         assertThat(values()).containsExactly("holdfast:hidden-16367aacb67a", "holdfast:hidden-16367aacb67a", "");
         long before = store.keyspace().revision();
         store.apply(new Command.Proclaim(
@@ -284,9 +284,9 @@ class LeasedKeysTest {
         IntStream.range(0, 20).forEach(i -> store.run(put("large/" + i, "x".repeat(250_000), 0)));
         store.apply(new Command.SetLimit(Limit.STORE_MIB, 16, store.request()));
 
-        store.apply(store.release("job", "first"));
+        store.apply(store.releaseCommand("job", "first"));
         assertThat(values().getFirst()).startsWith("holdfast:");
-        store.apply(store.release("job", "second"));
+        store.apply(store.releaseCommand("job", "second"));
         assertThat(holder().terms().value()).isEmpty();
     }
 
@@ -315,6 +315,6 @@ class LeasedKeysTest {
     }
 
     private Command elect(String owner, String value) {
-        return store.acquire("job", owner, new HoldTerms(HoldMode.EXCLUSIVE, value, 0));
+        return store.acquireCommand("job", owner, new HoldTerms(HoldMode.EXCLUSIVE, value, 0));
     }
 }

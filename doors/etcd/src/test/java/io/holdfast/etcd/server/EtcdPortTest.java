@@ -85,7 +85,7 @@ class EtcdPortTest {
         use(protocol);
         Responses lock = waitingLock();
 
-        node.apply(node.store.release("job", "java"));
+        node.apply(node.store.releaseCommand("job", "java"));
 
         assertThat(revision(lock.next()))
                 .isEqualTo(node.store.holders("job").getFirst().token().value());
@@ -115,7 +115,7 @@ class EtcdPortTest {
     void a_node_that_is_behind_does_not_report_a_grant_whose_lease_has_ended() {
         Responses lock = waitingLock();
         node.dropsMessages = true;
-        node.apply(node.store.release("job", "java"));
+        node.apply(node.store.releaseCommand("job", "java"));
         node.passSeconds(60);
 
         node.door().onMessagesLost();
@@ -128,7 +128,7 @@ class EtcdPortTest {
     void an_observer_sees_a_foreign_leader_as_a_gate_and_then_the_candidate(Protocol protocol) {
         use(protocol);
         grant(10);
-        node.apply(node.store.acquire("job", "java"));
+        node.apply(node.store.acquireCommand("job", "java"));
         Responses leaders = client.open(
                 "election/observe",
                 LeaderRequest.newBuilder().setName(bytes("job")).build());
@@ -141,7 +141,7 @@ class EtcdPortTest {
                         .build());
 
         assertThat(value(leaders.next())).isEqualTo("holdfast:hidden-38a0963a6364");
-        node.apply(node.store.release("job", "java"));
+        node.apply(node.store.releaseCommand("job", "java"));
 
         assertThat(value(leaders.next())).isEqualTo("me");
         assertThat(campaign.next().has("leader")).isTrue();
@@ -166,7 +166,7 @@ class EtcdPortTest {
     void a_lock_call_behind_an_unread_response_is_answered() throws IOException {
         grant(10);
         putDirectly("key", "x".repeat(200_000));
-        node.apply(node.store.acquire("job", "java"));
+        node.apply(node.store.acquireCommand("job", "java"));
         try (Socket socket = new Socket()) {
             socket.setReceiveBufferSize(4096);
             socket.setSoTimeout(20_000);
@@ -180,7 +180,7 @@ class EtcdPortTest {
             send(socket, "POST /v3/lock/lock", "Connection: close\r\n", "{\"name\":\"am9i\",\"lease\":10}");
             until(() -> node.waiters() == 1 && node.door().hasSubscribers());
 
-            node.apply(node.store.release("job", "java"));
+            node.apply(node.store.releaseCommand("job", "java"));
             grant(11); // the port has had its turn
 
             String responses = new String(socket.getInputStream().readAllBytes(), UTF_8);
@@ -334,11 +334,11 @@ class EtcdPortTest {
 
     @Test
     void a_watch_of_a_gate_from_before_the_history_gets_its_new_value() {
-        node.apply(node.store.acquire("job", "first"), node.store.acquire("job", "java"));
+        node.apply(node.store.acquireCommand("job", "first"), node.store.acquireCommand("job", "java"));
         node.store.waitInQueue("job");
         String gate = node.store.keys("job/").getFirst();
         long seen = node.store.keyspace().revision();
-        node.apply(node.store.release("job", "first"));
+        node.apply(node.store.releaseCommand("job", "first"));
         dropHistory();
 
         Responses watch = client.open("watch", watch(gate, seen + 1));
@@ -503,7 +503,7 @@ class EtcdPortTest {
                 "election/observe",
                 LeaderRequest.newBuilder().setName(bytes("job")).build());
         assertThat(leaders.next().keySet()).contains("kv");
-        node.apply(node.store.release("job", "java"));
+        node.apply(node.store.releaseCommand("job", "java"));
 
         assertThat(lock.next().keySet()).contains("key");
         assertThat(refused).hasSize(2);
@@ -554,7 +554,7 @@ class EtcdPortTest {
     @Test
     void a_lock_call_leaves_the_queue_at_its_deadline_without_a_cancellation() throws IOException {
         grant(10);
-        node.apply(node.store.acquire("job", "java"));
+        node.apply(node.store.acquireCommand("job", "java"));
         try (Http2Frames frames = new Http2Frames(node.port)) {
             frames.call("/v3lockpb.Lock/Lock", Http2Frames.framed(lock(10)), "grpc-timeout", "100m");
 
@@ -572,7 +572,7 @@ class EtcdPortTest {
     @Test
     void the_gateway_has_deadlines_too_and_refuses_a_malformed_one() throws IOException {
         grant(10);
-        node.apply(node.store.acquire("job", "java"));
+        node.apply(node.store.acquireCommand("job", "java"));
         String lock = EtcdTestClient.print(lock(10)).toString();
 
         assertThat(http("POST /v3/lock/lock", "Grpc-Timeout: 5s\r\n", lock)).contains("malformed grpc-timeout");
@@ -808,7 +808,7 @@ class EtcdPortTest {
     /** Starts a Lock call that waits behind a client of Holdfast. */
     private Responses waitingLock() {
         grant(10);
-        node.apply(node.store.acquire("job", "java"));
+        node.apply(node.store.acquireCommand("job", "java"));
         Responses lock = client.open("lock/lock", lock(10));
         until(() -> node.waiters() == 1 && node.door().hasSubscribers());
         return lock;

@@ -1,5 +1,6 @@
 package io.holdfast.etcd.server;
 
+import io.holdfast.door.testing.FakeDoorClient;
 import com.sun.management.ThreadMXBean;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
@@ -46,7 +47,6 @@ import java.util.function.Function;
 final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     static final int MAX_COMMAND_BYTES = 255 << 10;
 
-    private static final DoorCaller ANYBODY = new DoorCaller("", "", true, List.of(""), List.of(""));
 
     final EtcdTable store;
 
@@ -277,53 +277,10 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
         threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
     }
 
-    private final class Client implements DoorClient {
-        private final ConnectionBuffers.Account account;
-        private String token = "";
+    private final class Client extends FakeDoorClient {
 
         Client(ConnectionBuffers.Account account) {
-            this.account = account;
-        }
-
-        @Override
-        public ConnectionLimits limits() {
-            return () -> account;
-        }
-
-        @Override
-        public boolean knowsPermissions() {
-            return true;
-        }
-
-        @Override
-        public boolean hasCaughtUp() {
-            return true;
-        }
-
-        @Override
-        public boolean isOpen() {
-            return callers.isEmpty();
-        }
-
-        @Override
-        public boolean login(Optional<String> principal, String sent) {
-            token = sent;
-            return callers.containsKey(sent);
-        }
-
-        @Override
-        public void loginAsAdministrator() {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public void logout() {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public Optional<DoorCaller> caller() {
-            return isOpen() ? Optional.of(ANYBODY) : Optional.ofNullable(callers.get(token));
+            super(account, callers);
         }
 
         @Override

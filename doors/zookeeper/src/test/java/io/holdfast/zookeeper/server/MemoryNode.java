@@ -1,5 +1,7 @@
 package io.holdfast.zookeeper.server;
 
+import io.holdfast.door.testing.FakeDoorClient;
+import io.holdfast.door.testing.KeyspaceTable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
@@ -52,9 +54,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A node in memory and in virtual time: a lock table, the door, and a log that a test can stop. */
-final class MemoryNode implements DoorContext {
+final class MemoryNode extends KeyspaceTable implements DoorContext {
     static final int MAX_REQUEST_BYTES = 64 << 10;
-    private static final DoorCaller ANYBODY = new DoorCaller("", "", true, List.of(""), List.of(""));
 
     /** Tests leave replies unread, which is no leak. */
     private static final UnpooledByteBufAllocator NOT_TRACKED = new UnpooledByteBufAllocator(false, true);
@@ -68,7 +69,6 @@ final class MemoryNode implements DoorContext {
     final Deque<Submitted> log = new ArrayDeque<>();
 
     final KeeperConnections door;
-    LockTable table = new LockTable(Limits.DEFAULT, List.of(TreeKeyspace.TYPE));
     boolean isStopped;
 
     /** Whether a client needs no credentials although principals exist. */
@@ -88,8 +88,6 @@ final class MemoryNode implements DoorContext {
     private final EmbeddedChannel timer = new EmbeddedChannel();
     private final List<EmbeddedChannel> channels = new ArrayList<>(List.of(timer));
     private final NavigableMap<ImageKey, Image> saved = new TreeMap<>();
-    private long nowNanos;
-    private long requests;
 
     record Submitted(Bytes command, CompletableFuture<Bytes> reply) {
         void refuse() {
@@ -106,9 +104,9 @@ final class MemoryNode implements DoorContext {
     }
 
     MemoryNode(int featureLevel, KeeperSettings settings) {
+        super(featureLevel, List.of(TreeKeyspace.TYPE));
         timer.freezeTime();
         door = new KeeperConnections(this, settings, () -> nowNanos);
-        apply(new Command.RaiseFeatureLevel(featureLevel));
     }
 
     EmbeddedChannel connect() {
@@ -141,7 +139,7 @@ final class MemoryNode implements DoorContext {
         nowNanos += time.toNanos();
         channels.forEach(channel -> channel.advanceTimeBy(time.toNanos(), TimeUnit.NANOSECONDS));
         if (!isStopped) {
-            applyEntry(List.of(), null);
+            deliver(List.of(), null);
         }
         settle();
     }
@@ -149,24 +147,25 @@ final class MemoryNode implements DoorContext {
     /** Applies an entry with a later lease time, before any timer of this node is due. */
     void applyAhead(Duration time) {
         nowNanos += time.toNanos();
-        applyEntry(List.of(), null);
+        deliver(List.of(), null);
         settle();
     }
 
     void apply(Submitted submitted) {
         commands++;
-        applyEntry(List.of(new Command.OnKeyspace("zookeeper", submitted.command)), submitted.reply);
+        deliver(List.of(new Command.OnKeyspace("zookeeper", submitted.command)), submitted.reply);
     }
 
     /** Applies the command of a client that does not use this door. */
     void apply(Command command) {
-        applyEntry(List.of(command), null);
+        deliver(List.of(command), null);
         settle();
     }
 
-    private void applyEntry(List<Command> entry, @Nullable CompletableFuture<Bytes> receiver) {
-        Applied applied =
-                table.apply(new Position(table.appliedIndex() + 1, nowNanos, 1_000 + table.appliedIndex()), entry);
+    /** Applies an entry, and passes its messages and its reply on in the order of a real node. */
+    private void deliver(List<Command> entry, @Nullable CompletableFuture<Bytes> receiver) {
+        wallMillis = 1_000 + table.appliedIndex();
+        Applied applied = applyEntry(entry);
         applied.messages().stream().filter(it -> it.command() < 0).forEach(it -> door.onMessage(it.content()));
         if (receiver != null) {
             Outcome.KeyspaceReply reply =
@@ -178,15 +177,9 @@ final class MemoryNode implements DoorContext {
         applied.messages().stream().filter(it -> it.command() >= 0).forEach(it -> door.onMessage(it.content()));
     }
 
-    RequestIdentity.Identified request() {
-        return new RequestIdentity.Identified(new RequestId(0, ++requests), nowNanos);
-    }
-
     /** Takes a lock, or waits for it, as a client that does not use this door. */
     void acquire(String name, String owner, HoldTerms terms) {
-        long hour = Duration.ofHours(1).toNanos();
-        apply(new Command.Acquire(
-                new LeaseOwner.OneShot(owner), new LockName(name), request(), hour, hour, "", terms, false, ""));
+        apply(acquireCommand(name, owner, terms));
     }
 
     void acquire(String name, String owner) {
@@ -194,16 +187,12 @@ final class MemoryNode implements DoorContext {
     }
 
     void release(String name, String owner) {
-        apply(new Command.Release(new LeaseOwner.OneShot(owner), new LockName(name), request(), Optional.empty()));
+        apply(releaseCommand(name, owner));
     }
 
     void proclaim(String name, String owner, String value) {
         apply(new Command.Proclaim(
                 new LeaseOwner.OneShot(owner), new LockName(name), request(), Optional.empty(), value));
-    }
-
-    List<HoldView> holders(String name) {
-        return table.lock(new LockName(name), 0).map(it -> it.holders()).orElse(List.of());
     }
 
     HostedKeyspace keyspace() {
@@ -216,12 +205,6 @@ final class MemoryNode implements DoorContext {
         firstToken = OptionalLong.of(index * FencingToken.PER_ENTRY);
         table = backup;
         var unused = table.apply(new Position(index, nowNanos, 1_000 + index), List.of());
-    }
-
-    /** {@return a table that is restored from a snapshot of the present one} */
-    LockTable copy() {
-        return LockTable.restore(
-                Limits.DEFAULT, table.takeChanges().store(), table.images(), List.of(TreeKeyspace.TYPE));
     }
 
     /**
@@ -286,57 +269,15 @@ final class MemoryNode implements DoorContext {
         return query.apply(keyspace());
     }
 
-    private final class Client implements DoorClient {
-        private final ConnectionBuffers.Account account;
-        private String token = "";
+    private final class Client extends FakeDoorClient {
 
         Client(ConnectionBuffers.Account account) {
-            this.account = account;
-        }
-
-        @Override
-        public ConnectionLimits limits() {
-            return () -> account;
-        }
-
-        @Override
-        public boolean knowsPermissions() {
-            return true;
-        }
-
-        @Override
-        public boolean hasCaughtUp() {
-            return true;
-        }
-
-        @Override
-        public boolean isOpen() {
-            return principals.isEmpty();
-        }
-
-        @Override
-        public boolean login(Optional<String> principal, String sent) {
-            DoorCaller caller = principals.get(sent);
-            boolean isValid = caller != null && principal.orElse(caller.name()).equals(caller.name());
-            token = isValid ? sent : token;
-            return isValid;
-        }
-
-        @Override
-        public void loginAsAdministrator() {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public void logout() {
-            throw new UnsupportedOperationException();
+            super(account, principals);
         }
 
         @Override
         public Optional<DoorCaller> caller() {
-            return isOpen() || (admitsAnybody && token.isEmpty())
-                    ? Optional.of(ANYBODY)
-                    : Optional.ofNullable(principals.get(token));
+            return admitsAnybody && !hasLoggedIn() ? Optional.of(ANYBODY) : super.caller();
         }
 
         @Override

@@ -1,6 +1,6 @@
 package io.holdfast.server.doors.mixed;
 
-import static io.holdfast.server.doors.mixed.SharedTable.SECOND;
+import static io.holdfast.door.testing.KeyspaceTable.SECOND;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.HoldMode;

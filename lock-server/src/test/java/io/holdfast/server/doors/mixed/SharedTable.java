@@ -1,5 +1,6 @@
 package io.holdfast.server.doors.mixed;
 
+import io.holdfast.door.testing.KeyspaceTable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
@@ -19,20 +20,18 @@ import io.holdfast.server.doors.NodeKeyspaces;
 import java.util.List;
 
 /** A lock table with the keyspaces of all doors, and a second one that restarts and must compute the same. */
-final class SharedTable {
-    static final long SECOND = 1_000_000_000L;
+final class SharedTable extends KeyspaceTable {
 
     /** The lease of every client, in seconds. */
     static final int TTL = 10;
 
-    private final LockTable table = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
-    private LockTable restarted = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
+    private LockTable restarted;
     private long index;
-    private long nowNanos;
-    private long requests;
 
     SharedTable() {
-        run(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        super(FeatureLevel.NEWEST, NodeKeyspaces.ALL);
+        restarted = new KeyspaceTable(FeatureLevel.NEWEST, NodeKeyspaces.ALL).table;
+        index = table.appliedIndex();
     }
 
     private Applied apply(List<Command> entry) {
@@ -65,14 +64,6 @@ final class SharedTable {
         restarted = LockTable.restore(
                 Limits.DEFAULT, restarted.takeChanges().store().at(index), restarted.images(), NodeKeyspaces.ALL);
         assertThat(restarted.bytes()).isEqualTo(table.bytes());
-    }
-
-    RequestIdentity.Identified request() {
-        return new RequestIdentity.Identified(new RequestId(0, ++requests), nowNanos);
-    }
-
-    List<HoldView> holders(String lock) {
-        return table.lock(new LockName(lock), 0).map(LockView::holders).orElse(List.of());
     }
 
     boolean isFree(String lock) {
