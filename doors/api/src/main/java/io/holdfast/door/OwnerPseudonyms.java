@@ -1,11 +1,11 @@
 package io.holdfast.door;
 
-import java.util.Arrays;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.core.model.LeaseOwner;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 import java.util.HexFormat;
 
 /** Names an owner for a client that must not learn its id, because the id can release its locks. */
@@ -18,7 +18,8 @@ public final class OwnerPseudonyms {
     /** {@return the pseudonym that all APIs of a node show: the beginning of the SHA-256 of the id} */
     public static String of(LeaseOwner owner) {
         return switch (owner) {
-            case LeaseOwner.OfSession it -> HexFormat.of().formatHex(ofSession(HexFormat.of().parseHex(it.toString())));
+            case LeaseOwner.OfSession it ->
+                HexFormat.of().formatHex(ofSession(HexFormat.of().parseHex(it.toString())));
             case LeaseOwner.OneShot it -> ofOwnerId(it.id());
         };
     }

@@ -1,15 +1,10 @@
 package io.holdfast.redis;
 
-import io.holdfast.door.testing.KeyspaceTable;
-import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
-import io.holdfast.core.model.Position;
-import io.holdfast.core.model.RequestId;
-import io.holdfast.core.model.RequestIdentity;
+import io.holdfast.door.testing.KeyspaceTable;
 import io.holdfast.redis.keyspace.KeyspaceMessage;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
@@ -17,15 +12,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** A lock table with the Redis keyspace, at a chosen feature level. */
 final class RedisTable extends KeyspaceTable {
 
-
     /** The messages of all entries, in log order. */
     final List<KeyspaceMessage> messages = new ArrayList<>();
-
 
     RedisTable(int featureLevel) {
         super(featureLevel, List.of(ReplicatedKeyspace.TYPE));

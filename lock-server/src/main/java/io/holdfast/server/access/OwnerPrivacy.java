@@ -1,17 +1,14 @@
 package io.holdfast.server.access;
 
-import io.holdfast.door.OwnerPseudonyms;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import io.holdfast.door.OwnerPseudonyms;
 import io.holdfast.v1.Owner;
 import io.holdfast.v1.WatchResponse;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,7 +26,6 @@ public final class OwnerPrivacy {
 
     /** The names of all other fields with ids, in any message. */
     private static final Set<String> IDS = Set.of("session_id", "session_ids", "owner_id");
-
 
     private OwnerPrivacy() {}
 
@@ -121,6 +117,6 @@ public final class OwnerPrivacy {
         }
         return value instanceof ByteString session
                 ? ByteString.copyFrom(OwnerPseudonyms.ofSession(session.toByteArray()))
- : OwnerPseudonyms.ofOwnerId(value.toString());
+                : OwnerPseudonyms.ofOwnerId(value.toString());
     }
 }

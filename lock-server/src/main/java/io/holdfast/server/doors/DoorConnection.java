@@ -255,6 +255,7 @@ final class DoorConnection implements DoorClient {
         Admitted sender = admit(caller.get());
         Bytes encoded = command.apply(sender.shown);
         try {
+            // Renewals and releases are exempt, because a client at its limit must not lose its locks.
             if (access.limits().limitsRequests()
                     && !keepsOrReturnsLock
                     && !endpoint.isFromHolder(command.apply(ANYBODY))) {

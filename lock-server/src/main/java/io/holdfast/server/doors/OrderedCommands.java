@@ -131,7 +131,7 @@ final class OrderedCommands {
         try {
             pending = new Pending(++lastNumber, encoded, origin, context, isInLogOrder, reply);
             delay.submitted();
-            // Not later: a thread that adds a listener during the completion can run the door's, out of log order.
+            // Register this listener first. Otherwise this thread could run the door's listener, out of log order.
             var unused = reply.whenComplete((any, failure) -> {
                 delay.replied();
                 pending.cancelWait.run();

@@ -30,8 +30,10 @@ import java.util.Optional;
 final class ValueCommands {
     private static final HexFormat HEX = HexFormat.of();
 
-    private static final Value LEVEL_TOO_LOW = Value.newBuilder().setNumberValue(0).build();
-    private static final Value ALREADY_ANSWERED = Value.newBuilder().setNullValue(NullValue.NULL_VALUE).build();
+    private static final Value LEVEL_TOO_LOW =
+            Value.newBuilder().setNumberValue(0).build();
+    private static final Value ALREADY_ANSWERED =
+            Value.newBuilder().setNullValue(NullValue.NULL_VALUE).build();
     private static final Value TOO_LATE = Value.newBuilder().setBoolValue(false).build();
 
     // The positions in the list of a command.
@@ -66,7 +68,8 @@ final class ValueCommands {
             return new Command.OnKeyspace(keyspace, new Bytes(value.getStringValue()));
         }
         ListValue parts = value.getListValue();
-        if (parts.getValuesCount() != PARTS || parts.getValues(REQUEST_ID).getStringValue().length() != ID_LENGTH) {
+        if (parts.getValuesCount() != PARTS
+                || parts.getValues(REQUEST_ID).getStringValue().length() != ID_LENGTH) {
             throw new IllegalArgumentException("its request id is incomplete");
         }
         String id = parts.getValues(REQUEST_ID).getStringValue();

@@ -50,7 +50,10 @@ import org.apache.ratis.util.TimeDuration;
 final class RatisGroup implements AutoCloseable {
     static final RaftGroupId ID = RaftGroupId.randomId();
 
-    /** The settings of the next server that starts. Only the transport and one timeout differ from the defaults of Ratis. */
+    /**
+     * The settings of the next server that starts. Only the transport and one timeout differ from the defaults of
+     * Ratis.
+     */
     final RaftProperties settings = new RaftProperties();
 
     private final Path folder;

@@ -38,7 +38,8 @@ public class KeyspaceTable {
     public KeyspaceTable(int featureLevel, List<KeyspaceType> types) {
         this.types = types;
         this.table = new LockTable(Limits.DEFAULT, types);
-        var unused = table.apply(new Position(table.appliedIndex() + 1, 0, 1), List.of(new Command.RaiseFeatureLevel(featureLevel)));
+        var unused = table.apply(
+                new Position(table.appliedIndex() + 1, 0, 1), List.of(new Command.RaiseFeatureLevel(featureLevel)));
     }
 
     /** Applies the next log entry. */

@@ -1,10 +1,10 @@
 package io.holdfast.etcd.keyspace;
 
-import io.holdfast.core.model.Bytes;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.keyspace.StoreShare;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.LockName;
 import io.holdfast.etcd.v1.StoredKeyValue;
 import io.holdfast.etcd.v1.StoredKeyValue.Role;

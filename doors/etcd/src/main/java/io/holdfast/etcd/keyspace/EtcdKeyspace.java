@@ -26,6 +26,7 @@ import io.holdfast.etcd.v1.HistoryRecord;
 import io.holdfast.etcd.v1.KeyValue;
 import io.holdfast.etcd.v1.LeaseRecord;
 import io.holdfast.etcd.v1.RequestOp;
+import io.holdfast.etcd.v1.ResponseOp;
 import io.holdfast.etcd.v1.RevisionsRecord;
 import io.holdfast.etcd.v1.StoredKeyValue;
 import io.holdfast.etcd.v1.Turn;
@@ -128,6 +129,10 @@ public final class EtcdKeyspace implements HostedKeyspace {
                 .allMatch(it -> it.hasRequestRange() || (it.hasRequestTxn() && onlyReads(it.getRequestTxn())));
     }
 
+    /**
+     * Runs a command, and undoes its writes if it fails. An error can come after the first write, because a txn learns
+     * its cost only while it runs.
+     */
     private Outcome.KeyspaceReply reply(
             long leaseTimeNanos, Bytes encoded, Budget budget, BiFunction<EtcdCommand, EtcdRequest, EtcdReply> action) {
         KeyWrites writes = new KeyWrites(state, locks);
@@ -171,6 +176,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
                 .build();
     }
 
+    /** Runs a command, checks the limits, and only then tells the lock table, which cannot undo a grant. */
     private EtcdReply commit(EtcdCommand command, EtcdRequest request) {
         long bytesBefore = state.bytes();
         long dataBefore = state.dataBytes();
@@ -180,6 +186,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
         if (state.bytes() - bytesBefore > freeBytes) {
             throw EtcdError.NO_SPACE.exception();
         }
+        // Data may fill less of the store than leases, and leases less than lock keys, so that locks work longest.
         Use use =
                 state.dataBytes() > dataBefore ? Use.DATA : state.leaseCount() > leasesBefore ? Use.FOR_LOCK : Use.LOCK;
         request.share().refusal(use, state.bytes() - bytesBefore).ifPresent(limit -> {
@@ -205,23 +212,9 @@ public final class EtcdKeyspace implements HostedKeyspace {
     private MessageLite run(EtcdCommand command, EtcdRequest request) {
         RequestOp.Builder operation = RequestOp.newBuilder();
         return switch (command.getRequestCase()) {
-            case RANGE ->
-                new KeyTxn(request, lockKeys)
-                        .run(operation.setRequestRange(command.getRange())).getResponseRange().toBuilder()
-                                .clearHeader()
-                                .build();
-            case PUT ->
-                new KeyTxn(request, lockKeys)
-                        .run(operation.setRequestPut(command.getPut())).getResponsePut().toBuilder()
-                                .clearHeader()
-                                .build();
-            case DELETE_RANGE ->
-                new KeyTxn(request, lockKeys)
-                                .run(operation.setRequestDeleteRange(command.getDeleteRange()))
-                                .getResponseDeleteRange()
-                                .toBuilder()
-                                .clearHeader()
-                                .build();
+            case RANGE -> single(operation.setRequestRange(command.getRange()), request);
+            case PUT -> single(operation.setRequestPut(command.getPut()), request);
+            case DELETE_RANGE -> single(operation.setRequestDeleteRange(command.getDeleteRange()), request);
             case TXN -> new KeyTxn(request, lockKeys).run(command.getTxn());
             case COMPACT -> compact(command.getCompact().getRevision(), request);
             case GRANT ->
@@ -238,6 +231,17 @@ public final class EtcdKeyspace implements HostedKeyspace {
             case LEAVE_QUEUE -> new QueuedCalls(request, lockKeys).leave(command.getLeaveQueue());
             case REQUEST_NOT_SET ->
                 throw EtcdError.own(EtcdCode.UNIMPLEMENTED, "unknown command").exception();
+        };
+    }
+
+    /** Runs one operation as a txn. The response has no header, because the node that sends it adds its own. */
+    private MessageLite single(RequestOp.Builder operation, EtcdRequest request) {
+        ResponseOp done = new KeyTxn(request, lockKeys).run(operation);
+        return switch (operation.getRequestCase()) {
+            case REQUEST_RANGE ->
+                done.getResponseRange().toBuilder().clearHeader().build();
+            case REQUEST_PUT -> done.getResponsePut().toBuilder().clearHeader().build();
+            default -> done.getResponseDeleteRange().toBuilder().clearHeader().build();
         };
     }
 
@@ -263,6 +267,7 @@ public final class EtcdKeyspace implements HostedKeyspace {
         }
     }
 
+    /** A renewal or release has priority only if its lease or key exists, so that made-up ids get none. */
     private boolean isFromHolder(EtcdCommand command) {
         TxnRequest txn = command.getTxn();
         return switch (command.getRequestCase()) {

@@ -32,6 +32,7 @@ final class KeyReads {
     boolean isTrue(Compare compare) {
         List<KeyValue> found = current(KeyRange.of(compare.getKey(), compare.getRangeEnd()));
         if (found.isEmpty()) {
+            // As in etcd, a missing key has the version and revisions 0, and no comparison of its value is true.
             return compare.getTarget() != Compare.Target.VALUE && isTrue(compare, KeyValue.getDefaultInstance());
         }
         return found.stream().allMatch(it -> isTrue(compare, it));
@@ -72,6 +73,7 @@ final class KeyReads {
     RangeResponse.Builder range(RangeRequest range) {
         KeyRange keys = KeyRange.of(range.getKey(), range.getRangeEnd());
         List<KeyValue> found = range.getRevision() > 0 ? atRevision(keys, range.getRevision()) : current(keys);
+        // As in etcd, the count ignores the limit and the filters by revision.
         RangeResponse.Builder response = RangeResponse.newBuilder().setCount(found.size());
         if (range.getCountOnly()) {
             return response;
@@ -132,7 +134,10 @@ final class KeyReads {
         return found;
     }
 
-    /** Takes the current keys, and reverts the later changes from the newest to the oldest. */
+    /**
+     * Takes the current keys, and reverts the later changes from the newest to the oldest. The store keeps no old
+     * versions of a key, only the events that watches need.
+     */
     private List<KeyValue> atRevision(KeyRange range, long revision) {
         SortedMap<String, KeyValue> found = new TreeMap<>();
         current(range).forEach(kv -> revert(found, range, KeyRange.latin1(kv.getKey()), kv));

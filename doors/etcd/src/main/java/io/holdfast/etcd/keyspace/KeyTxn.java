@@ -43,6 +43,10 @@ final class KeyTxn {
         return run(TxnRequest.newBuilder().addSuccess(operation).build()).getResponses(0);
     }
 
+    /**
+     * Selects all branches before the first write. A new lock key can need a gate for the clients of other protocols,
+     * and the comparisons must see that gate, so the selection is repeated until no gate is missing.
+     */
     TxnResponse run(TxnRequest txn) {
         new TxnChecks(request.sender(), request.budget()).check(txn);
         do {
@@ -97,6 +101,7 @@ final class KeyTxn {
         }
     }
 
+    /** Runs the selected branches. It visits nested txns in the order of {@link #select}, which has listed them. */
     private TxnResponse.Builder execute(TxnRequest txn, Iterator<Boolean> selected) {
         TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(selected.next());
         for (RequestOp operation : response.getSucceeded() ? txn.getSuccessList() : txn.getFailureList()) {
@@ -152,6 +157,7 @@ final class KeyTxn {
         if (!put.getIgnoreLease()) {
             kv.setLease(put.getLease());
         }
+        // The key counts for the share of the principal that has made it larger.
         if (before == null || kv.getValue().size() > before.getKv().getValue().size()) {
             after.setPrincipal(request.share().principal());
         }
@@ -180,6 +186,7 @@ final class KeyTxn {
             String key = KeyRange.latin1(kv.getKey());
             request.chargeSearch(key);
             StoredKeyValue stored = request.state().existing(key);
+            // A gate stays: without it, the client would consider the lock of another protocol free.
             if (!LockKeyNames.isGate(stored)) {
                 request.requireChange(key, stored);
                 request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);

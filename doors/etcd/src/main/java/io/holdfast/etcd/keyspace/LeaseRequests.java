@@ -27,8 +27,10 @@ final class LeaseRequests {
      * Creates a lease.
      *
      * @param wantedId 0 for the first unused id from {@code random} on
+     * @param random is part of the command, because each node must choose the same id
      */
     LeaseResponse grant(long wantedId, long ttlSeconds, long random) {
+        // A lease has no name, but takes space. A sender that cannot write any key has no use for one.
         request.sender().requireWriteSomewhere();
         if (ttlSeconds > MAX_TTL_SECONDS) {
             throw EtcdError.TTL_TOO_LARGE.exception();
@@ -61,6 +63,7 @@ final class LeaseRequests {
 
     private LeaseResponse renew(LeaseRecord.Builder lease) {
         request.budget().chargeWork(EtcdRequest.WORK_PER_WRITE);
+        // The longest TTL plus the lease time can exceed the range of a long.
         long ttlNanos = Math.min(lease.getTtlSeconds() * NANOS_PER_SECOND, Long.MAX_VALUE - 1 - request.nowNanos());
         request.writes()
                 .setLease(

@@ -1,8 +1,5 @@
 package io.holdfast.etcd.keyspace;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;

@@ -1,9 +1,9 @@
 package io.holdfast.etcd.keyspace;
 
-import io.holdfast.core.model.Bytes;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
 import io.holdfast.core.keyspace.LockChange;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HoldMode;
@@ -234,8 +234,8 @@ final class LockKeys {
             find(it.name(), it.owner()).ifPresent(stored -> granted(stored, it.token(), writes));
         } else if (change instanceof LockChange.Revoked it) {
             find(it.name(), it.owner())
-                    .ifPresent(
-                            stored -> writes.write(KeyRange.latin1(stored.getKv().getKey()), null));
+                    .ifPresent(stored ->
+                            writes.write(KeyRange.latin1(stored.getKv().getKey()), null));
         } else if (change instanceof LockChange.Freed && state.hasGates()) {
             gates.deleteUnused(Bytes.encodeUtf8(change.name().value()), writes);
         } else if (change instanceof LockChange.LeaderChanged && state.hasGates()) {

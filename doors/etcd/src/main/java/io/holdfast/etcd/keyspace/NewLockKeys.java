@@ -32,7 +32,9 @@ sealed interface NewLockKeys permits LeasedKeys, TestedKeys {
     /** {@return the keys for which a comparison asks whether they exist} */
     static SortedSet<String> testedKeys(List<Compare> comparisons) {
         SortedSet<String> keys = new TreeSet<>();
-        comparisons.stream().filter(NewLockKeys::isTestOfExistence).forEach(it -> keys.add(KeyRange.latin1(it.getKey())));
+        comparisons.stream()
+                .filter(NewLockKeys::isTestOfExistence)
+                .forEach(it -> keys.add(KeyRange.latin1(it.getKey())));
         return keys;
     }
 

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Checks the form and the permissions of a txn, in both branches and without a look at the keys. */
+/**
+ * Checks the form and the permissions of a txn. It checks both branches and reads no key, so that a refusal tells
+ * nothing about keys that the sender cannot read.
+ */
 final class TxnChecks {
     static final int MAX_OPERATIONS = 128;
 

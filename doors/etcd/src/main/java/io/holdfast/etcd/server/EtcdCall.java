@@ -300,8 +300,8 @@ final class EtcdCall {
         DoorCaller caller = caller();
         boolean canRead = caller.isAdministrator()
                 || caller.readable().stream()
-                        .anyMatch(prefix -> KeyRange.prefix(Bytes.encodeUtf8(prefix))
-                                .contains(range));
+                        .anyMatch(prefix ->
+                                KeyRange.prefix(Bytes.encodeUtf8(prefix)).contains(range));
         if (!canRead) {
             client().auditRefusal(Optional.of(caller), method.name(), Map.of());
         }

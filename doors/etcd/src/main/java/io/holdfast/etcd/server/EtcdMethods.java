@@ -45,7 +45,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The RPCs that the door serves. */
+/** The RPCs that the door serves. gRPC and the JSON gateway share this table, so both serve the same ones. */
 final class EtcdMethods {
     private static final int MAX_SHOWN_PATH = 100;
 

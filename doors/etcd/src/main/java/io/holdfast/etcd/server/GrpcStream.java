@@ -61,6 +61,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object frame) {
+        // The JSON gateway shares the port, and its clients can use HTTP/2 too.
         if (frame instanceof Http2HeadersFrame first && !hasStarted && !isGrpc(first.headers())) {
             context.pipeline().addLast(new Http2StreamFrameToHttpObjectCodec(true), new JsonGateway(connection, true));
             context.fireChannelRead(frame).pipeline().remove(this);
@@ -110,6 +111,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
             return;
         }
         open.runIfOpen(() -> {
+            // A frame usually contains whole requests, which are parsed without passing through the buffer.
             ByteBuf input = unread.isReadable() ? unread.writeBytes(content) : content;
             while (!open.isClosed() && hasRequest(open, input)) {
                 int length = input.skipBytes(1).readInt();
@@ -139,6 +141,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
                     .exception();
         }
         long length = input.getUnsignedInt(input.readerIndex() + 1);
+        // Checked before the request has arrived, so that an oversized one is never buffered.
         call.checkSize(length);
         return input.readableBytes() - PREFIX_BYTES >= length;
     }
@@ -206,6 +209,7 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
             connection.limits().add(bytes);
             var unused = stream.write(new DefaultHttp2DataFrame(data))
                     .addListener(sent -> connection.limits().add(-bytes));
+            // A single response leaves together with its trailers, in one write.
             if (Objects.requireNonNull(call).method().streamsResponses()) {
                 stream.flush();
             }
@@ -230,12 +234,14 @@ final class GrpcStream extends ChannelInboundHandlerAdapter {
             var unused = stream.writeAndFlush(new DefaultHttp2HeadersFrame(trailers, true))
                     .addListener(sent -> {
                         connection.limits().add(-bytes);
+                        // The stream would stay open until the client ends its half (RFC 9113, section 8.1).
                         if (!haveRequestsEnded && stream.isActive()) {
                             var unusedToo = stream.writeAndFlush(new DefaultHttp2ResetFrame(Http2Error.NO_ERROR));
                         }
                     });
         }
 
+        /** gRPC allows only printable ASCII in {@code grpc-message}, and an error can quote a key. */
         private static String percentEncoded(String text) {
             StringBuilder encoded = new StringBuilder();
             for (byte it : text.getBytes(UTF_8)) {

@@ -59,6 +59,7 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         closeIfIdle(context.channel());
+        // HTTP/1.1 has no GOAWAY with which a stopping node could send its clients to another one.
         if (!isHttp2) {
             var unused = connection.whenStopping(() -> closeAfterResponse(context));
         }
@@ -299,6 +300,7 @@ final class JsonGateway extends SimpleChannelInboundHandler<HttpObject> {
             if (isAnswered) {
                 return;
             }
+            // Once a stream has begun with the status 200, an error can only be its last message.
             if (error != null && !hasSentHeaders) {
                 answer(
                         HttpResponseStatus.valueOf(error.code().httpStatus()),

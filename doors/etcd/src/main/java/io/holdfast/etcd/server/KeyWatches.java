@@ -231,7 +231,8 @@ final class KeyWatches {
         if (!revision.getLastOmitted().isEmpty()) {
             wakeParked(
                     new KeyRange(
-                            KeyRange.latin1(revision.getFirstOmitted()), KeyRange.latin1(revision.getLastOmitted()) + '\0'),
+                            KeyRange.latin1(revision.getFirstOmitted()),
+                            KeyRange.latin1(revision.getLastOmitted()) + '\0'),
                     revision.getRevision());
         }
         for (KeyEvent event : revision.getEventsList()) {

@@ -124,6 +124,7 @@ final class LockCall {
         age = ofEntry.hasLeaseTimeNanos() ? new StateAge(sentNanos, ofEntry.getLeaseTimeNanos()) : null;
     }
 
+    /** After a timeout the outcome is unknown, so the call can be in the queue nevertheless. */
     private void onRefused(EtcdError error) {
         mustLeave = error.equals(EtcdError.TIMED_OUT);
         if (call.isClosed()) {
@@ -153,6 +154,7 @@ final class LockCall {
             var unused = call.after(RETRY_MILLIS, this::checkTurn);
         } else {
             awaitDeletion(turn.getAhead(), reply.getRevision());
+            // Its own key is deleted if its lease ends. The call must then fail instead of waiting.
             awaitDeletion(turn.getKey(), reply.getRevision());
         }
     }

@@ -1,5 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
+import static io.holdfast.door.testing.KeyspaceTable.SECOND;
 import static io.holdfast.etcd.keyspace.EtcdCommands.check;
 import static io.holdfast.etcd.keyspace.EtcdCommands.command;
 import static io.holdfast.etcd.keyspace.EtcdCommands.createIfMissing;
@@ -12,7 +13,6 @@ import static io.holdfast.etcd.keyspace.EtcdCommands.prefix;
 import static io.holdfast.etcd.keyspace.EtcdCommands.put;
 import static io.holdfast.etcd.keyspace.EtcdCommands.revoke;
 import static io.holdfast.etcd.keyspace.EtcdCommands.sender;
-import static io.holdfast.door.testing.KeyspaceTable.SECOND;
 import static io.holdfast.etcd.keyspace.KeyRange.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

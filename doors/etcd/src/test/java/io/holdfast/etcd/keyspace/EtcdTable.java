@@ -1,23 +1,14 @@
 package io.holdfast.etcd.keyspace;
 
-import io.holdfast.door.testing.KeyspaceTable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.core.model.HoldTerms;
-import io.holdfast.core.model.LeaseOwner;
-import io.holdfast.core.model.Limits;
-import io.holdfast.core.model.LockName;
-import io.holdfast.core.model.Position;
-import io.holdfast.core.model.RequestId;
-import io.holdfast.core.model.RequestIdentity;
-import io.holdfast.core.view.HoldView;
+import io.holdfast.door.testing.KeyspaceTable;
 import io.holdfast.etcd.v1.EtcdCommand;
 import io.holdfast.etcd.v1.EtcdReply;
 import io.holdfast.etcd.v1.KeyValue;
@@ -25,11 +16,9 @@ import io.holdfast.etcd.v1.LeaseResponse;
 import io.holdfast.etcd.v1.RangeResponse;
 import io.holdfast.etcd.v1.Turn;
 import java.util.List;
-import java.util.Optional;
 
 /** A lock table with the etcd keyspace. Each command is a log entry. */
 public final class EtcdTable extends KeyspaceTable {
-
 
     public EtcdTable() {
         this(FeatureLevel.NEWEST);

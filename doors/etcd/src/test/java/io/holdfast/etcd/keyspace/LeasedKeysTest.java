@@ -1,5 +1,6 @@
 package io.holdfast.etcd.keyspace;
 
+import static io.holdfast.door.testing.KeyspaceTable.SECOND;
 import static io.holdfast.etcd.keyspace.EtcdCommands.check;
 import static io.holdfast.etcd.keyspace.EtcdCommands.createIfMissing;
 import static io.holdfast.etcd.keyspace.EtcdCommands.delete;
@@ -9,7 +10,6 @@ import static io.holdfast.etcd.keyspace.EtcdCommands.prefix;
 import static io.holdfast.etcd.keyspace.EtcdCommands.put;
 import static io.holdfast.etcd.keyspace.EtcdCommands.revoke;
 import static io.holdfast.etcd.keyspace.EtcdCommands.sender;
-import static io.holdfast.door.testing.KeyspaceTable.SECOND;
 import static io.holdfast.etcd.keyspace.KeyRange.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 

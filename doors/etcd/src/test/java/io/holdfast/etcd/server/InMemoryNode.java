@@ -1,6 +1,5 @@
 package io.holdfast.etcd.server;
 
-import io.holdfast.door.testing.FakeDoorClient;
 import com.sun.management.ThreadMXBean;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
@@ -10,7 +9,6 @@ import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.door.ConnectionBuffers;
-import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
@@ -18,6 +16,7 @@ import io.holdfast.door.DoorContext;
 import io.holdfast.door.DoorSetting;
 import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.door.OpenDoor;
+import io.holdfast.door.testing.FakeDoorClient;
 import io.holdfast.etcd.keyspace.EtcdTable;
 import io.holdfast.etcd.keyspace.KeyRange;
 import io.holdfast.etcd.v1.EtcdCommand;
@@ -46,7 +45,6 @@ import java.util.function.Function;
 /** The real door and the real lock table on a port, without Raft. Lease time stands still unless a test moves it. */
 final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     static final int MAX_COMMAND_BYTES = 255 << 10;
-
 
     final EtcdTable store;
 

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Answers like a Redis Cluster with one shard: one node has all slots, and the others are its replicas. */
+/**
+ * Answers like a Redis Cluster with one shard: one node has all slots, and the others are its replicas. Each node can
+ * run each command, so these answers only let a cluster client find another node when its own fails.
+ */
 final class OneShard {
     private static final int SLOTS = 16_384;
     private static final int CRC16_POLYNOMIAL = 0x1021;

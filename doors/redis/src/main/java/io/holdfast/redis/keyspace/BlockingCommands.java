@@ -45,7 +45,10 @@ public final class BlockingCommands {
      * @param take takes from a key that exists
      */
     private record Pop(
-            List<String> keys, boolean isSorted, long timeoutMillis, BiFunction<RedisRequest, String, RedisReply> take) {
+            List<String> keys,
+            boolean isSorted,
+            long timeoutMillis,
+            BiFunction<RedisRequest, String, RedisReply> take) {
         String type() {
             return isSorted ? "zset" : "list";
         }
@@ -146,8 +149,7 @@ public final class BlockingCommands {
                 false,
                 countIndex == 2 ? timeout(command.get(1)) : 0,
                 (request, key) -> new RedisReply.Array(List.of(
-                        new RedisReply.Bulk(key),
-                        RedisReply.strings(ListCommands.take(request, key, isLeft, count)))));
+                        new RedisReply.Bulk(key), RedisReply.strings(ListCommands.take(request, key, isLeft, count)))));
     }
 
     private static long timeout(String argument) {

@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Commands on hashes. */
+/**
+ * Commands on hashes. They read before they write, because {@link RedisRequest#write} creates a missing key, which
+ * acquires its lock.
+ */
 final class HashCommands {
     private HashCommands() {}
 
@@ -133,10 +136,7 @@ final class HashCommands {
         long value = old == null
                 ? 0
                 : RedisNumbers.integer(old).orElseThrow(() -> new CommandException("ERR hash value is not an integer"));
-        long sum = value + increment;
-        if (((value ^ sum) & (increment ^ sum)) < 0) {
-            throw new CommandException("ERR increment or decrement would overflow");
-        }
+        long sum = RedisNumbers.increment(value, increment);
         request.write(arguments.get(1), Hash.class, Hash::new).put(arguments.get(2), Long.toString(sum));
         request.announce('h', "hincrby", arguments.get(1));
         return new RedisReply.Int(sum);

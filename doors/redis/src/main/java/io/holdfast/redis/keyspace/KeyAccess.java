@@ -4,7 +4,6 @@ import io.holdfast.core.keyspace.NamePrefixes;
 import io.holdfast.redis.keyspace.store.KeyRecord;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * The sender of a command, and the keys that this client can use.

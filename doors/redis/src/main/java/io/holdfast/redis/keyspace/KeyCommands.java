@@ -30,8 +30,7 @@ final class KeyCommands {
         CommandTable.add(
                 commands, "exists", -2, Kind.READ, 1, -1, (request, arguments) -> count(arguments, request::exists));
         CommandTable.add(commands, "type", 2, Kind.READ, KeyCommands::type);
-        CommandTable.add(
-                commands, "expire", -3, Kind.WRITE, (request, arguments) -> expire(request, arguments, 1000));
+        CommandTable.add(commands, "expire", -3, Kind.WRITE, (request, arguments) -> expire(request, arguments, 1000));
         CommandTable.add(commands, "pexpire", -3, Kind.WRITE, (request, arguments) -> expire(request, arguments, 1));
         CommandTable.add(commands, "persist", 2, Kind.WRITE, KeyCommands::persist);
         CommandTable.add(commands, "ttl", 2, Kind.READ, (request, arguments) -> {
@@ -59,8 +58,7 @@ final class KeyCommands {
     static void addLaterTo(Map<String, RedisCommand> commands) {
         CommandTable.add(
                 commands, "expireat", -3, Kind.WRITE, (request, arguments) -> expire(request, arguments, 1000));
-        CommandTable.add(
-                commands, "pexpireat", -3, Kind.WRITE, (request, arguments) -> expire(request, arguments, 1));
+        CommandTable.add(commands, "pexpireat", -3, Kind.WRITE, (request, arguments) -> expire(request, arguments, 1));
         CommandTable.add(commands, "expiretime", 2, Kind.READ, (request, arguments) -> {
             long millis = endMillis(request, arguments.get(1));
             return new RedisReply.Int(millis < 0 ? millis : millis / 1000 + (millis % 1000 >= 500 ? 1 : 0));
@@ -72,6 +70,7 @@ final class KeyCommands {
                 Kind.READ,
                 (request, arguments) -> new RedisReply.Int(endMillis(request, arguments.get(1))));
         CommandTable.add(commands, "time", 1, Kind.READ, 0, 0, (request, arguments) -> {
+            // The time in the log entry, because each node must compute the same reply for a script.
             long millis = request.wallTimeMillis();
             return RedisReply.strings(List.of(Long.toString(millis / 1000), Long.toString(millis % 1000 * 1000)));
         });
@@ -235,8 +234,8 @@ final class KeyCommands {
             if (GlobPattern.matches(arguments.get(1), request.keyOf(key), request.budget())) {
                 found.add(request.keyOf(key));
                 if (found.size() > request.limits.maxKeysReply()) {
-                    throw new CommandException("ERR more than " + request.limits.maxKeysReply()
-                            + " keys match; use SCAN instead of KEYS");
+                    throw new CommandException(
+                            "ERR more than " + request.limits.maxKeysReply() + " keys match; use SCAN instead of KEYS");
                 }
             }
         }
@@ -293,7 +292,8 @@ final class KeyCommands {
     }
 
     /** Returns all matching elements of a value in one call, as Redis does for a small one. */
-    private static RedisReply scanValue(RedisRequest request, List<String> arguments, Class<? extends StoredValue> type) {
+    private static RedisReply scanValue(
+            RedisRequest request, List<String> arguments, Class<? extends StoredValue> type) {
         cursor(arguments.get(2));
         StoredValue value = request.read(arguments.get(1), type);
         List<String> found = new ArrayList<>();

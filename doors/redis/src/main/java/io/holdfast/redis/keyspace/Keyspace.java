@@ -1,36 +1,14 @@
 package io.holdfast.redis.keyspace;
 
-import io.holdfast.redis.keyspace.store.UndoLog;
-import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.Budget;
-import io.holdfast.core.keyspace.OverBudgetException;
-import io.holdfast.core.keyspace.StoreShare;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.keyspace.store.KeyStore;
-import io.holdfast.redis.keyspace.store.ListWaiters;
-import io.holdfast.redis.keyspace.store.LoadedScripts;
 import io.holdfast.redis.keyspace.store.StoredKey;
 import io.holdfast.redis.keyspace.store.StoredValue;
 import io.holdfast.redis.keyspace.store.StoredValue.Text;
-import io.holdfast.redis.script.LuaDialect;
-import io.holdfast.redis.script.LuaScript;
-import io.holdfast.redis.script.ScriptRefusedException;
-import io.holdfast.redis.value.CommandException;
+import io.holdfast.redis.keyspace.store.UndoLog;
 import io.holdfast.redis.value.RedisReply;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.Set;
-import java.util.Spliterator;
-import java.util.Spliterators;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.Supplier;
-import java.util.stream.StreamSupport;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The keys that Redis clients see. A pure function of the commands and their lease times, so that every replica has the

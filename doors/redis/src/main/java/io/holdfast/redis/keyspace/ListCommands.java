@@ -30,9 +30,8 @@ final class ListCommands {
                 "rpushx",
                 -3,
                 Kind.GROW,
-                (request, arguments) -> items(request, arguments).isEmpty()
-                        ? new RedisReply.Int(0)
-                        : push(request, arguments, false));
+                (request, arguments) ->
+                        items(request, arguments).isEmpty() ? new RedisReply.Int(0) : push(request, arguments, false));
         CommandTable.add(commands, "lpop", -2, Kind.WRITE, (request, arguments) -> pop(request, arguments, true));
         CommandTable.add(commands, "rpop", -2, Kind.WRITE, (request, arguments) -> pop(request, arguments, false));
         CommandTable.add(

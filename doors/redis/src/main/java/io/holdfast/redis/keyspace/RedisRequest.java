@@ -1,11 +1,9 @@
 package io.holdfast.redis.keyspace;
 
-import io.holdfast.redis.keyspace.store.UndoLog;
 import io.holdfast.core.history.Digest;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.OverBudgetException;
 import io.holdfast.core.keyspace.StoreShare;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.keyspace.store.KeyStore;
 import io.holdfast.redis.keyspace.store.ListWaiters;
@@ -13,20 +11,18 @@ import io.holdfast.redis.keyspace.store.LoadedScripts;
 import io.holdfast.redis.keyspace.store.StoredKey;
 import io.holdfast.redis.keyspace.store.StoredValue;
 import io.holdfast.redis.keyspace.store.StoredValue.Text;
-import io.holdfast.redis.script.LuaDialect;
+import io.holdfast.redis.keyspace.store.UndoLog;
 import io.holdfast.redis.script.LuaScript;
 import io.holdfast.redis.script.ScriptRefusedException;
 import io.holdfast.redis.value.CommandException;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.StreamSupport;
@@ -128,7 +124,8 @@ final class RedisRequest {
     private RedisReply runWithinLimits(List<String> command) {
         long freeBytes = freeBytesFor(command);
         long sureBytes = Math.min(freeBytes, share.keyspaceBytes(StoreShare.Use.DATA));
-        isSureToFit = !rules.hasBudgets() || RequestLimits.isSureToFit(command, this::stored, sureBytes, bytesPerAccessCheck);
+        isSureToFit =
+                !rules.hasBudgets() || RequestLimits.isSureToFit(command, this::stored, sureBytes, bytesPerAccessCheck);
         try {
             RedisReply reply = run(command);
             if (!inTransaction) {
@@ -139,8 +136,9 @@ final class RedisRequest {
                 return new RedisReply.ErrorReply(
                         "ERR the command was executed, but its reply and messages are too large and were dropped");
             }
-            Optional<String> limit =
-                    rules.hasBudgets() ? RequestLimits.exceededLimit(undoLog.keys(), store, freeBytes) : Optional.empty();
+            Optional<String> limit = rules.hasBudgets()
+                    ? RequestLimits.exceededLimit(undoLog.keys(), store, freeBytes)
+                    : Optional.empty();
             if (limit.isEmpty()) {
                 limit = RequestLimits.exceededShare(command, this::storedBefore, undoLog.keys(), store, share);
             }
@@ -351,7 +349,9 @@ final class RedisRequest {
         if (key != null || !rules.hasStrictKeys()) {
             return key == null ? 0 : key.revision;
         }
-        return !rules.hasLibraries() && holds.otherHold(name).isPresent() ? Long.MIN_VALUE : -store.watches.revision(name);
+        return !rules.hasLibraries() && holds.otherHold(name).isPresent()
+                ? Long.MIN_VALUE
+                : -store.watches.revision(name);
     }
 
     /** Ids are secrets. Below feature level 5, scripts see them, because a script can store what it reads. */

@@ -1,15 +1,12 @@
 package io.holdfast.redis.keyspace;
 
-import io.holdfast.core.keyspace.NamePrefixes;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceLocks;
 import io.holdfast.core.keyspace.KeyspaceType;
 import io.holdfast.core.keyspace.LockChange;
+import io.holdfast.core.keyspace.NamePrefixes;
 import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bytes;
@@ -86,11 +83,7 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
      */
     public static List<String> restrict(
             List<String> command, List<String> readable, List<String> writable, String principal) {
-        return new KeyAccess(
-                        NamePrefixes.encode(readable),
-                        NamePrefixes.encode(writable),
-                        principal)
-                .addTo(command);
+        return new KeyAccess(NamePrefixes.encode(readable), NamePrefixes.encode(writable), principal).addTo(command);
     }
 
     /**
@@ -186,8 +179,7 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
      * @return whether the channel is named after one of these locks
      */
     public static boolean canSubscribe(String channel, List<String> readable) {
-        return new KeyAccess(NamePrefixes.encode(readable), List.of(), "")
-                .canUseChannel(channel, false);
+        return new KeyAccess(NamePrefixes.encode(readable), List.of(), "").canUseChannel(channel, false);
     }
 
     /**
@@ -288,7 +280,8 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
         public Optional<OtherHold> otherHold(String name) {
             return lockName(name)
                     .flatMap(locks::otherOwner)
-                    .map(it -> new OtherHold(Bytes.encodeUtf8(it.name()), Math.ceilDiv(it.remainingNanos(), NANOS_PER_MILLI)));
+                    .map(it -> new OtherHold(
+                            Bytes.encodeUtf8(it.name()), Math.ceilDiv(it.remainingNanos(), NANOS_PER_MILLI)));
         }
 
         @Override

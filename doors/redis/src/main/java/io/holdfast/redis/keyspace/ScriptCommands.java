@@ -63,6 +63,7 @@ final class ScriptCommands {
             return new RedisReply.Bulk(settings.notificationFlags());
         }
         String flags = KeyspaceSettings.normalize(arguments.get(1));
+        // Libraries repeat this setting when they start. Only a change affects others and needs the permission.
         if (!flags.equals(settings.notificationFlags())) {
             request.checkAllPermissions("config|set");
             settings.setNotificationFlags(flags);
@@ -177,6 +178,7 @@ final class ScriptCommands {
             throw new CommandException("ERR syntax error");
         }
         long deadline = StringCommands.deadline(request, arguments.get(4), 1, "holdfast.lock");
+        // Only a Redis key has a token here, so no client can pose as the holder of another protocol.
         boolean mine = request.token(name).isPresent() && owner.equals(request.read(name, Text.class));
         if (!mine && request.exists(name)) {
             return RedisReply.NULL;
@@ -213,6 +215,7 @@ final class ScriptCommands {
                 throw new CommandException("ERR syntax error");
             }
             List<String> command = arguments.subList(at, at + (int) words);
+            // Nested transactions could exhaust the stack.
             RedisReply reply = CommandTable.lowerCase(command.getFirst()).equals("holdfast.exec")
                     ? new RedisReply.ErrorReply("ERR Command not allowed inside a transaction")
                     : request.run(command);

@@ -270,7 +270,11 @@ final class SortedSetCommands {
     }
 
     private static RedisReply range(
-            RedisRequest request, List<String> arguments, boolean scoreRange, boolean reverseRange, boolean moreOptions) {
+            RedisRequest request,
+            List<String> arguments,
+            boolean scoreRange,
+            boolean reverseRange,
+            boolean moreOptions) {
         boolean byScore = scoreRange;
         boolean reverse = reverseRange;
         boolean withScores = false;

@@ -6,6 +6,7 @@ import static io.holdfast.redis.value.RedisNumbers.integerArgument;
 import io.holdfast.redis.keyspace.RedisCommand.Kind;
 import io.holdfast.redis.keyspace.store.StoredValue.Text;
 import io.holdfast.redis.value.CommandException;
+import io.holdfast.redis.value.RedisNumbers;
 import io.holdfast.redis.value.RedisReply;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +14,10 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Commands on strings. */
+/**
+ * Commands on strings. The value of a lock names its owner. A command that replaces the value is therefore a takeover
+ * with a new token ({@link RedisRequest#overwrite}), while {@code APPEND} and {@code INCR} keep the token.
+ */
 final class StringCommands {
     private StringCommands() {}
 
@@ -35,8 +39,7 @@ final class StringCommands {
         });
         CommandTable.add(
                 commands, "setex", 4, Kind.GROW, (request, arguments) -> setExpiring(request, arguments, 1000));
-        CommandTable.add(
-                commands, "psetex", 4, Kind.GROW, (request, arguments) -> setExpiring(request, arguments, 1));
+        CommandTable.add(commands, "psetex", 4, Kind.GROW, (request, arguments) -> setExpiring(request, arguments, 1));
         CommandTable.add(commands, "getset", 3, Kind.GROW, (request, arguments) -> {
             RedisReply old = get(request, arguments.get(1));
             request.overwrite(arguments.get(1), new Text(arguments.get(2)), KeyHolds.NO_DEADLINE);
@@ -97,6 +100,7 @@ final class StringCommands {
     private static RedisReply getAll(RedisRequest request, List<String> arguments) {
         List<RedisReply> values = new ArrayList<>();
         for (String name : arguments.subList(1, arguments.size())) {
+            // As in Redis, a key of another type is no error here.
             values.add(request.type(name).equals("string") ? get(request, name) : RedisReply.NULL);
         }
         return new RedisReply.Array(values);
@@ -135,9 +139,8 @@ final class StringCommands {
                         + " because leases do not use the time of day; use PX");
             }
             timeOfDay = timeOfDay(expiry, time, "set");
-            deadline = timeOfDay > 0
-                    ? request.deadlineAt(timeOfDay)
-                    : deadline(request, time, unitMillis(expiry), "set");
+            deadline =
+                    timeOfDay > 0 ? request.deadlineAt(timeOfDay) : deadline(request, time, unitMillis(expiry), "set");
         }
         String name = arguments.get(1);
         RedisReply old = get ? get(request, name) : RedisReply.NULL;
@@ -270,10 +273,7 @@ final class StringCommands {
     private static RedisReply increment(RedisRequest request, String name, long increment) {
         Text old = request.read(name, Text.class);
         long value = old == null ? 0 : integerArgument(old.value());
-        long sum = value + increment;
-        if (((value ^ sum) & (increment ^ sum)) < 0) {
-            throw new CommandException("ERR increment or decrement would overflow");
-        }
+        long sum = RedisNumbers.increment(value, increment);
         request.set(name, new Text(Long.toString(sum)), currentDeadline(request, name));
         request.announce('$', "incrby", name);
         return new RedisReply.Int(sum);

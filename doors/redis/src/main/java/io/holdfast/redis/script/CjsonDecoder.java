@@ -2,7 +2,6 @@ package io.holdfast.redis.script;
 
 import io.holdfast.core.model.Bytes;
 import io.holdfast.redis.value.RedisNumbers;
-import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -119,8 +119,11 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
     private @Nullable WaitingCommand waiting;
     private @Nullable RedisReply protocolError;
     private boolean authenticated;
+    /** Whether later commands must wait, because they depend on the result of the running one. */
     private boolean blocked;
+    /** Whether {@link #runInbox} is on the stack. */
     private boolean running;
+
     private boolean isAdvanceDue;
     private boolean closing;
 
@@ -204,9 +207,11 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
             runInbox();
             sendReplies();
         } while (canRun());
+        // Reported once for each round, because the count is shared with other connections.
         long heldBytes = commandBytes + transaction.bytes() + channels.bytes() + name.length();
         limits.add(heldBytes - reportedBytes);
         reportedBytes = heldBytes;
+        // A client that sends faster than it reads is slowed down by TCP instead of filling the heap.
         boolean hasRoom = inbox.size() + replies.size() < ReplyQueue.MAX_PENDING
                 && commandBytes < MAX_COMMAND_BYTES
                 && (inbox.isEmpty() || !limits.isScarce());
@@ -261,6 +266,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
     }
 
     private void send(RedisReply message, Supplier<Delivery> delivery) {
+        // A subscriber that falls behind is closed: after a skipped message it could wait for ever.
         boolean isReading = context().channel().isWritable() && replies.size() <= 2 * ReplyQueue.MAX_PENDING;
         Delivery decision = commands.isAuthenticated() ? delivery.get() : Delivery.CLOSE;
         if (decision == Delivery.CLOSE || (decision == Delivery.SEND && !isReading)) {
@@ -382,6 +388,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         return new RequestOptions(database, tracking.name(), tracking.tracksNextReads());
     }
 
+    /** Adds no prefix if none is needed, because a store below feature level 6 would refuse it. */
     private List<String> withOptions(List<String> command) {
         RequestOptions options = options();
         return options.equals(RequestOptions.NONE) ? command : options.addTo(command);
@@ -478,6 +485,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
             case "psubscribe" -> subscribe(command, words, true);
             case "unsubscribe", "sunsubscribe" -> channels.unsubscribe(command, words, false);
             case "punsubscribe" -> channels.unsubscribe(command, words, true);
+            // The message passes through the log to reach all nodes. The reply counts this node's subscribers.
             case "publish", "spublish" -> {
                 PendingReply next = replies.reserve();
                 submit(
@@ -636,6 +644,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
             }
             case "list" -> listClients(words);
             case "tracking", "caching", "getredir", "trackinginfo" -> tracking.answer(subcommand, words);
+            // Libraries send these when they connect. They have no effect here.
             case "setinfo", "no-evict", "no-touch" -> RedisReply.OK;
             default -> throw new CommandException("ERR unknown subcommand '" + words.get(1) + "'. Try CLIENT HELP.");
         };

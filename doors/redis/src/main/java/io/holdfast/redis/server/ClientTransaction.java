@@ -103,6 +103,7 @@ final class ClientTransaction {
                                 : WATCH_FAILED;
                         String name = Databases.nameOf(keys.get(i), database);
                         watchedBytes += watched.containsKey(name) ? 0 : ClientConnection.NAME_BYTES + name.length();
+                        // The first revision counts, so that a second WATCH does not hide a change in between.
                         watched.merge(name, revision, (first, later) -> first == WATCH_FAILED ? later : first);
                     }
                     return reply instanceof RedisReply.Array ? RedisReply.OK : reply;
@@ -177,6 +178,7 @@ final class ClientTransaction {
                         addLocalReplies(commands, isLocal, array.items().iterator()))
                 : reply;
         if (selects) {
+            // Later commands need the database that the transaction leaves selected.
             connection.submitAndBlock(options.addTo(request), complete);
         } else {
             PendingReply result = replies.reserve();

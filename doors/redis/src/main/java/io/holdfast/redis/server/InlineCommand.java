@@ -2,7 +2,6 @@ package io.holdfast.redis.server;
 
 import io.holdfast.core.model.Bytes;
 import io.netty.handler.codec.DecoderException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 

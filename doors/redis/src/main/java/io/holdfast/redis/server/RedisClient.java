@@ -60,6 +60,7 @@ final class RedisClient implements CommandSubmitter {
         Optional<String> principal = Optional.of(user).filter(it -> !it.equals("default"));
         if (principal.isEmpty()
                 && password.isPresent()
+                // In constant time, so that the time of the reply tells nothing about the password.
                 && MessageDigest.isEqual(password.get().getBytes(UTF_8), secret.getBytes(ISO_8859_1))) {
             node.loginAsAdministrator();
         } else if (!node.login(principal, secret)) {
@@ -123,6 +124,7 @@ final class RedisClient implements CommandSubmitter {
                     && reply instanceof RedisReply.ErrorReply error
                     && error.text().startsWith("NOPERM")) {
                 List<String> words = RequestOptions.removeFrom(command);
+                // The keyspace checks the permissions, but cannot write to the audit log.
                 String action = words.get(words.getFirst().equals(BlockingCommands.WAIT) ? 3 : 0);
                 node.auditRefusal(caller, action, Map.of("message", error.text()));
             }
@@ -138,6 +140,7 @@ final class RedisClient implements CommandSubmitter {
                                 command, caller.readable(), caller.writable(), caller.principal()));
     }
 
+    /** The commands of such a caller need no prefix: it can use all keys, and they count for no principal. */
     private static boolean isUnrestricted(DoorCaller caller) {
         return caller.isAdministrator() && caller.principal().isEmpty();
     }

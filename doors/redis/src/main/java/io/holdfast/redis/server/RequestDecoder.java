@@ -106,6 +106,7 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
             missingWords = Math.max(header.length(), 0);
             bytes = 0;
         } else if (message instanceof BulkStringHeaderRedisMessage header && missingWords > 0) {
+            // The announced length counts, so that an oversized command is refused before it is buffered.
             count(header.bulkStringLength());
         } else if (message instanceof FullBulkStringRedisMessage full && full.isNull()) {
             throw new DecoderException("invalid bulk length");
@@ -132,6 +133,7 @@ final class RequestDecoder extends ChannelInboundHandlerAdapter {
         words.add(word.toString());
         heldBytes += WORD_BYTES;
         word.setLength(0);
+        // An idle connection must not keep the buffer of its largest word.
         if (word.capacity() > 4096) {
             word.trimToSize();
         }

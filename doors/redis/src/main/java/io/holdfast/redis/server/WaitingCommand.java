@@ -2,7 +2,6 @@ package io.holdfast.redis.server;
 
 import io.holdfast.core.model.Bytes;
 import io.holdfast.redis.keyspace.BlockingCommands;
-import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.keyspace.RequestOptions;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.keyspace.store.ListWaiters;
@@ -92,7 +91,7 @@ abstract sealed class WaitingCommand {
             end();
             connection.endWait(continues ? giveUp() : reply);
         } else if (isWoken) {
-            attempt();
+            attempt(); // it was woken during the last attempt, which may not have seen the change
         } else {
             retry = connection
                     .context()

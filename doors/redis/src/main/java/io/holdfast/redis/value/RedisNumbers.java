@@ -102,6 +102,15 @@ public final class RedisNumbers {
         return integer(argument).orElseThrow(() -> new CommandException("ERR value is not an integer or out of range"));
     }
 
+    /** {@return the sum} Throws the error of Redis if it is no 64-bit integer. */
+    public static long increment(long value, long increment) {
+        try {
+            return Math.addExact(value, increment);
+        } catch (ArithmeticException e) {
+            throw new CommandException("ERR increment or decrement would overflow");
+        }
+    }
+
     /**
      * Reads an argument that must be a number; it may be infinite.
      *

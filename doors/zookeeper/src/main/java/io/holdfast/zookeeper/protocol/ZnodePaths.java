@@ -1,8 +1,6 @@
 package io.holdfast.zookeeper.protocol;
 
 import io.holdfast.core.model.Bytes;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** The rules for the paths of nodes. A path has one byte of its UTF-8 in each character. */
 public final class ZnodePaths {

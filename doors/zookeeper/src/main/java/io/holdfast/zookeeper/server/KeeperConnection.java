@@ -156,6 +156,7 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         }
         Optional<String> frame = input.next(MAX_HANDSHAKE_BYTES);
         frame.map(it -> ConnectRequest.read(it, door.settings)).ifPresent(request -> {
+            // Before the handshake, so that a change of the session in between is not missed.
             door.subscribe(request.session(), this, channel);
             startHandshake(request);
         });
@@ -185,6 +186,7 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         if (!result.isLive()) {
+            // Any reply without a session means that it has expired. After a refusal, the client must try again.
             if (result.equals(SessionStep.Result.EXPIRED)) {
                 output.send(request.reply(result).toString());
             }

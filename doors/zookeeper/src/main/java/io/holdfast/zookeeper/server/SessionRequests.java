@@ -9,7 +9,6 @@ import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.KeeperRequest;
 import io.holdfast.zookeeper.protocol.OpCode;
-import io.holdfast.zookeeper.protocol.ZnodePaths;
 import io.holdfast.zookeeper.tree.PathAccess;
 import io.holdfast.zookeeper.tree.SessionStep;
 import io.holdfast.zookeeper.tree.TreeCommand;

@@ -1,11 +1,10 @@
 package io.holdfast.zookeeper.tree;
 
-import io.holdfast.core.model.Bytes;
 import io.holdfast.core.keyspace.KeyspaceQueues;
 import io.holdfast.core.keyspace.KeyspaceQueues.Participant;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.LockName;
 import io.holdfast.door.GateValues;
-import io.holdfast.zookeeper.protocol.ZnodePaths;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;

@@ -1,7 +1,7 @@
 package io.holdfast.zookeeper.tree;
 
-import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.LockName;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.ZnodePaths;

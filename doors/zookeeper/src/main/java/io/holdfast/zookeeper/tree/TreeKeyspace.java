@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 public final class TreeKeyspace implements HostedKeyspace {
     static final String ID = "zookeeper";
 
-    // How the ids of snapshot records begin.
+    // The prefixes of the ids of snapshot records.
     private static final String NODE = "n";
     private static final String SESSION = "s";
 
@@ -111,6 +111,7 @@ public final class TreeKeyspace implements HostedKeyspace {
             }
             case TreeCommand.OfSession it -> {
                 TreeSession session = sessions.live(it.session(), leaseTimeNanos);
+                // The id and password of a session do not suffice to use the locks of another principal.
                 if (session != null
                         && !session.caller.isEmpty()
                         && !session.caller.equals(it.access().caller())) {
@@ -201,6 +202,7 @@ public final class TreeKeyspace implements HostedKeyspace {
     @Override
     public boolean isFromHolder(Bytes command) {
         try {
+            // A large command is not decoded. A batch of session steps contains the renewals of many clients.
             if (command.length() > MAX_BYTES_FROM_HOLDER) {
                 return command.latin1().charAt(0) == TreeCommand.STEPS;
             }
@@ -241,6 +243,7 @@ public final class TreeKeyspace implements HostedKeyspace {
         return next == KeyspaceLocks.NO_DEADLINE ? OptionalLong.empty() : OptionalLong.of(next);
     }
 
+    /** Ends sessions before containers, because a session holds locks for which other clients wait. */
     @Override
     public void expireDue(long leaseTimeNanos) {
         if (Math.min(nextSessionDeadline(), nextContainerDeadline()) > leaseTimeNanos) {

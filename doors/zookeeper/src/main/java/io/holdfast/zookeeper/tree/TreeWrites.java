@@ -1,6 +1,5 @@
 package io.holdfast.zookeeper.tree;
 
-import io.holdfast.core.model.Bytes;
 import static io.holdfast.zookeeper.tree.KeeperFailure.require;
 
 import io.holdfast.core.keyspace.Budget;
@@ -10,6 +9,7 @@ import io.holdfast.core.keyspace.OverBudgetException;
 import io.holdfast.core.keyspace.StoreShare;
 import io.holdfast.core.keyspace.StoreShare.Use;
 import io.holdfast.core.model.Bounds;
+import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
@@ -108,6 +108,7 @@ final class TreeWrites {
         }
         JuteWriter out = new JuteWriter();
         if (failure == KeeperError.OK) {
+            // Only now, because the lock table cannot undo a request if a later part fails.
             claims.commit(false);
             for (int i = 0; i < parts.size(); i++) {
                 out.addInt(resultType(parts.get(i))).addBoolean(false).addInt(KeeperError.OK);
@@ -121,6 +122,7 @@ final class TreeWrites {
             if (failure == KeeperError.NODE_EXISTS && update.hasClosedGates()) {
                 parts.forEach(this::keepGateApartFromPart);
             }
+            // As in ZooKeeper, the parts before the failed one report no error, although they were undone.
             for (int i = 0; i < parts.size(); i++) {
                 int error = i < nodes.size()
                         ? KeeperError.OK
@@ -188,6 +190,7 @@ final class TreeWrites {
                 yield withVersion(it.path(), it.version());
             }
         };
+        // A request that needs no more space always succeeds, so that a full store can release its locks.
         if (tree.bytes() > before) {
             boolean isDeleted = write instanceof KeeperRequest.Delete;
             checkFreeBytes(isDeleted ? Use.HOLDER : useOf(node));
@@ -271,6 +274,8 @@ final class TreeWrites {
         require(KeeperRequest.Grant.isOpen(request.acl()) || isOnlyForCaller(request.acl()), KeeperError.INVALID_ACL);
         boolean isEphemeral = (flags & EPHEMERAL) != 0;
         boolean isSequential = (flags & SEQUENTIAL) != 0;
+        // Recipes create the parents of their nodes, also those above the prefix of their permission. Such a parent
+        // must be empty and permanent, so that it can neither store data nor hold a lock.
         boolean isBare = !isEphemeral
                 && !isSequential
                 && (request.data() == null || request.data().isEmpty());
@@ -353,6 +358,7 @@ final class TreeWrites {
                 claims.newRequests() == 0 && locks.queues().isOpenTo(lock, mode) ? Optional.empty() : foreign(lock);
         Znode.Claim claim = newClaim(lock, mode);
         if (ahead.isPresent()) {
+            // The gate takes the number of this node, so the recipe sees a node ahead of its own and waits.
             String gate = LockNodeNames.numbered(gatePrefix(prefix), number);
             checkNew(gate);
             addGate(gate, ahead.get(), claim);

@@ -5,7 +5,6 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.zookeeper.protocol.JuteReader;
 import io.holdfast.zookeeper.protocol.JuteWriter;
-import io.holdfast.zookeeper.protocol.ZnodePaths;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,5 @@
 package io.holdfast.zookeeper.server;
 
-import io.holdfast.door.testing.FakeDoorClient;
-import io.holdfast.door.testing.KeyspaceTable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
@@ -21,16 +19,14 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
-import io.holdfast.core.model.RequestId;
-import io.holdfast.core.model.RequestIdentity;
-import io.holdfast.core.view.HoldView;
 import io.holdfast.door.ConnectionBuffers;
-import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.DoorSetting;
+import io.holdfast.door.testing.FakeDoorClient;
+import io.holdfast.door.testing.KeyspaceTable;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
 import io.holdfast.zookeeper.tree.TreeReply;
 import io.netty.buffer.UnpooledByteBufAllocator;

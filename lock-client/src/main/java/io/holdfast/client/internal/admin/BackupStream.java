@@ -1,10 +1,8 @@
 package io.holdfast.client.internal.admin;
 
-import java.util.function.BiConsumer;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.client.BackupInfo;
-import io.holdfast.client.ClusterAdmin;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.internal.connect.ResponseStream;
 import io.holdfast.client.internal.protocol.CallFailure;
@@ -19,6 +17,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Receives a backup from a node, and checks that it is complete. For one thread. */

@@ -210,7 +210,8 @@ public final class ClusterSurvey {
             }
         }));
         answers.forEach((endpoint, answer) -> {
-            if (answer.status().isEmpty() && ids.add(router.cluster().idOf(endpoint).orElse(endpoint))) {
+            if (answer.status().isEmpty()
+                    && ids.add(router.cluster().idOf(endpoint).orElse(endpoint))) {
                 distinct.put(endpoint, answer);
             }
         });
@@ -236,7 +237,9 @@ public final class ClusterSurvey {
         }
         try {
             return !idByAnnounced.isEmpty()
-                    && ask(List.copyOf(idByAnnounced.keySet()), endpoint -> router.cluster().statusOf(endpoint, false))
+                    && ask(
+                                    List.copyOf(idByAnnounced.keySet()),
+                                    endpoint -> router.cluster().statusOf(endpoint, false))
                             .values()
                             .stream()
                             .allMatch(answer -> answer.status().isEmpty());
@@ -248,7 +251,8 @@ public final class ClusterSurvey {
     private ClusterStatus status(Map<String, Answer> all) {
         Map<String, Answer> answers = onePerNode(all);
         List<String> silentMembers = answers.entrySet().stream()
-                .filter(entry -> entry.getValue().status().isEmpty() && !router.cluster().isConfigured(entry.getKey()))
+                .filter(entry ->
+                        entry.getValue().status().isEmpty() && !router.cluster().isConfigured(entry.getKey()))
                 .map(Map.Entry::getKey)
                 .toList();
         Set<String> notAsked = new HashSet<>();

@@ -1,11 +1,8 @@
 package io.holdfast.client.internal.connect;
 
-import io.grpc.Channel;
 import io.grpc.Context;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.StreamObserver;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.internal.protocol.CallFailure;
 import io.holdfast.client.spi.ClientClock;
@@ -15,8 +12,6 @@ import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
-import io.holdfast.v1.ListMembersRequest;
-import io.holdfast.v1.ListMembersResponse;
 import io.holdfast.v1.Member;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -25,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -34,8 +28,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -192,7 +184,9 @@ public final class ClusterView {
         return hasLeaseTime && clock.nanoTime() - leaseTimeSeenAt <= LEASE_TIME_MAX_AGE_NANOS;
     }
 
-    /** Makes the next call of {@link Router#leaseTime} ask a node, and take its answer even if that is an earlier time. */
+    /**
+     * Makes the next call of {@link Router#leaseTime} ask a node, and take its answer even if that is an earlier time.
+     */
     public void forgetLeaseTime() {
         hasLeaseTime = false;
     }
@@ -276,7 +270,9 @@ public final class ClusterView {
      */
     public GetNodeStatusResponse statusOf(String endpoint, boolean withDigest) {
         return statusOf(
-                endpoint, withDigest, Duration.ofNanos(withDigest ? RetrySchedule.ATTEMPT_NANOS : NodeCalls.STATUS_NANOS));
+                endpoint,
+                withDigest,
+                Duration.ofNanos(withDigest ? RetrySchedule.ATTEMPT_NANOS : NodeCalls.STATUS_NANOS));
     }
 
     /** As {@link #statusOf(String, boolean)}, with another time limit. */
@@ -455,7 +451,9 @@ public final class ClusterView {
      * Asks all known addresses for their status, and changes to another cluster if that has replaced the present one.
      */
     private void survey() {
-        if (nodes.isClosed() || clock.nanoTime() - surveyedAt < SURVEY_PAUSE_NANOS || !isSurveying.compareAndSet(false, true)) {
+        if (nodes.isClosed()
+                || clock.nanoTime() - surveyedAt < SURVEY_PAUSE_NANOS
+                || !isSurveying.compareAndSet(false, true)) {
             return;
         }
         surveyedAt = clock.nanoTime();

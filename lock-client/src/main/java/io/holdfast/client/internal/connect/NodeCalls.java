@@ -1,6 +1,5 @@
 package io.holdfast.client.internal.connect;
 
-import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -10,35 +9,15 @@ import io.holdfast.client.HoldfastException;
 import io.holdfast.client.internal.protocol.CallFailure;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.Endpoints;
-import io.holdfast.v1.AnswerHeader;
 import io.holdfast.v1.ClusterServiceGrpc;
-import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
-import io.holdfast.v1.ListMembersRequest;
-import io.holdfast.v1.ListMembersResponse;
-import io.holdfast.v1.Member;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Sends one request to one node, and explains why an endpoint does not answer. Never retries. Thread safe. */
 final class NodeCalls {
@@ -142,7 +121,10 @@ final class NodeCalls {
     String tlsHint(String endpoint, CallFailure failure) {
         return !failure.isBrokenConnection()
                 ? ""
-                : connections.diagnoseTls(endpoint).map(it -> "; " + it.message()).orElse("");
+                : connections
+                        .diagnoseTls(endpoint)
+                        .map(it -> "; " + it.message())
+                        .orElse("");
     }
 
     static void requireNotInterrupted() throws InterruptedException {

@@ -39,7 +39,8 @@ public final class RequestTags {
         } catch (HoldfastException.TooLate e) {
             router.cluster().forgetLeaseTime();
             // Earlier attempts that went to a cluster which has been replaced since then no longer count.
-            boolean isReplaced = !cluster.isEmpty() && !cluster.equals(router.cluster().clusterId());
+            boolean isReplaced =
+                    !cluster.isEmpty() && !cluster.equals(router.cluster().clusterId());
             if (!isReplaced && (e.mayHaveTakenEffect() || givenId.isPresent())) {
                 throw e;
             }

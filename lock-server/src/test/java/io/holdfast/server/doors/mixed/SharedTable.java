@@ -1,6 +1,5 @@
 package io.holdfast.server.doors.mixed;
 
-import io.holdfast.door.testing.KeyspaceTable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
@@ -12,10 +11,7 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
-import io.holdfast.core.model.RequestId;
-import io.holdfast.core.model.RequestIdentity;
-import io.holdfast.core.view.HoldView;
-import io.holdfast.core.view.LockView;
+import io.holdfast.door.testing.KeyspaceTable;
 import io.holdfast.server.doors.NodeKeyspaces;
 import java.util.List;
 

@@ -89,6 +89,7 @@ public final class KeyRecord {
         }
     }
 
+    /** Encodes a list. Lengths need no escaping, so a part can contain any byte. Commands in the log use it too. */
     public static String join(List<String> parts) {
         StringBuilder record = new StringBuilder();
         for (String part : parts) {

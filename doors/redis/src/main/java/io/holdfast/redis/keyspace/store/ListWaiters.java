@@ -1,6 +1,5 @@
 package io.holdfast.redis.keyspace.store;
 
-import java.util.function.Consumer;
 import io.holdfast.core.keyspace.UnsavedRecords;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
