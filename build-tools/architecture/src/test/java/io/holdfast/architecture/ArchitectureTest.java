@@ -316,6 +316,16 @@ class ArchitectureTest {
 
     /** The public client is one package, because programs import its classes from there. */
     @Test
+    void only_tests_use_the_test_doubles_of_the_doors() {
+        check(noClasses()
+                .that()
+                .resideOutsideOfPackage("io.holdfast.door.testing")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.holdfast.door.testing"));
+    }
+
+    @Test
     void a_package_has_at_most_25_classes() {
         Map<String, Long> sizes = handWrittenClasses()
                 .filter(type -> !type.getPackageName().equals("io.holdfast.client"))

@@ -33,7 +33,7 @@ public record RedisCommand(String name, int arity, Kind kind, int firstKey, int 
         /**
          * Runs the command.
          *
-         * @param keyspace the keys
+         * @param request gives access to the keys
          * @param arguments the name and arguments
          * @return the reply
          */
