@@ -1,8 +1,10 @@
 package io.holdfast.server.doors;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.holdfast.core.command.Command;
@@ -31,6 +33,8 @@ class KeyspaceFailuresTest {
             }
         };
         appender.start();
+        // While another test initializes logging, the logger is a substitute.
+        await().until(() -> LoggerFactory.getILoggerFactory() instanceof LoggerContext);
         Logger logger = (Logger) LoggerFactory.getLogger(KeyspaceFailures.class);
         logger.addAppender(appender);
         try {
