@@ -132,11 +132,12 @@ class DiagnosisTest {
             nobody = "127.0.0.1:" + free.getLocalPort();
         }
         try (HoldfastClient alone = HoldfastClient.connect(nobody)) {
-            long begun = System.nanoTime();
             HoldfastException.Unavailable none = catchThrowableOfType(
                     HoldfastException.Unavailable.class, () -> alone.lock("a").tryLock(1, TimeUnit.SECONDS));
-            assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(8));
-            assertThat(none).hasMessageEndingWith("; see: holdfast cluster status");
+            assertThat(none)
+                    .as("the limit is 1 s, and not the client's timeout of 10 s")
+                    .hasMessageFindingMatch("answered within (1000|\\d{1,3}) ms")
+                    .hasMessageEndingWith("; see: holdfast cluster status");
             assertThat(none.mayHaveTakenEffect()).isFalse();
         }
     }

@@ -277,11 +277,10 @@ class HoldfastLockProviderTest {
     }
 
     @Test
-    void a_shortened_lock_is_extended_and_released_and_its_job_is_not_interrupted() throws InterruptedException {
+    void a_shortened_lock_is_extended_and_released() {
         SimpleLock lock =
                 take(provider, ofMinutes(10), ZERO).extend(ofMillis(300), ZERO).orElseThrow();
         long token = HoldfastLockProvider.currentToken();
-        Thread.sleep(300); // some checks for a revocation
 
         lock = lock.extend(ofMinutes(1), ZERO).orElseThrow();
         holdfast.advance(ofSeconds(50));

@@ -5,6 +5,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -29,6 +30,7 @@ import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.client.spi.Endpoints;
 import io.holdfast.testing.RealHoldfast;
+import io.holdfast.v1.CheckTokenResponse;
 import io.holdfast.v1.RenewResponse;
 import java.time.Instant;
 import java.util.List;
@@ -116,7 +118,7 @@ class LostResponseIT {
                 CompletableFuture.supplyAsync(() -> running.extend(ofMinutes(2), ZERO));
         var unused = extended.whenComplete((lock, failure) -> handedOff.countDown());
         handedOff.await();
-        Thread.sleep(2500); // longer than the client's timeout
+        CompletableFuture.anyOf(logged("is not extended yet"), extended).get();
         assertThat(extended).isNotDone();
 
         connection.losesResponses = false;
@@ -127,6 +129,22 @@ class LostResponseIT {
                 .isGreaterThan(token);
         shortened.unlock();
         assertThat(holdfast.client().get("job", false)).isEmpty();
+    }
+
+    @Test
+    void the_new_token_of_a_shortened_lock_does_not_interrupt_its_job() throws InterruptedException {
+        awaitHandOffs();
+        SimpleLock shortened = lock().extend(ofMinutes(2), ZERO).orElseThrow();
+        // The provider has acted on a check for a revocation when the next one is answered.
+        CountDownLatch checks = new CountDownLatch(2);
+        connection.beforeResponse = response -> {
+            if (response instanceof CheckTokenResponse) {
+                checks.countDown();
+            }
+        };
+
+        assertThatNoException().isThrownBy(checks::await);
+        shortened.unlock();
     }
 
     @Test

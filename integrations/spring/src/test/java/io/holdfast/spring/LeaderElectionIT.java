@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.holdfast.client.Holder;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
+import io.holdfast.client.LockEvent;
 import io.holdfast.client.Owner;
 import io.holdfast.client.TokenCheck;
 import io.holdfast.testing.RealHoldfast;
@@ -80,17 +81,16 @@ class LeaderElectionIT {
     }
 
     @Test
-    void the_next_candidate_leads_when_the_leader_ends() {
+    void the_next_candidate_leads_when_the_leader_ends() throws InterruptedException {
         awaitLast(first, OnGrantedEvent.class);
         try (ConfigurableApplicationContext second = startCandidate()) {
             Candidate former = candidate(first);
-            long start = System.nanoTime();
             first.close();
             awaitLast(second, OnGrantedEvent.class);
 
-            assertThat(Duration.ofNanos(System.nanoTime() - start))
-                    .as("the old leader has released its lock, which would expire after 10 s")
-                    .isLessThan(Duration.ofSeconds(8));
+            assertThat(client.inspect().history("reports", 100).events())
+                    .as("the old leader has released its lock, and has not let it expire")
+                    .anyMatch(event -> event.kind() == LockEvent.Kind.RELEASED && event.token() == former.token);
             assertThat(candidate(second).token).isGreaterThan(former.token);
         }
     }

@@ -152,6 +152,10 @@ public final class ClientLimits {
         return registry;
     }
 
+    LongSupplier nanoTime() {
+        return nanoTime;
+    }
+
     MemoryGuard memory() {
         return memory;
     }

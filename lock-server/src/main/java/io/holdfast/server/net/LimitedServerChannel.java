@@ -90,7 +90,7 @@ public class LimitedServerChannel extends NioServerSocketChannel {
         connection
                 .config()
                 .setRecvByteBufAllocator(
-                        new ReadTurns(connection, clients.memory().watch(connection)));
+                        new ReadTurns(connection, clients.memory().watch(connection), clients.nanoTime()));
         connection.closeFuture().addListener(closed -> forget(socket));
         clients.registry()
                 .register(

@@ -6,6 +6,7 @@ import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 
 /**
  * Limits the bytes that one connection reads before the others of its thread have their turn (invariant I8).
@@ -40,10 +41,12 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
 
     private final Channel connection;
     private final MemoryGuard.Sender sender;
+    private final LongSupplier nanoTime;
 
-    ReadTurns(Channel connection, MemoryGuard.Sender sender) {
+    ReadTurns(Channel connection, MemoryGuard.Sender sender, LongSupplier nanoTime) {
         this.connection = connection;
         this.sender = sender;
+        this.nanoTime = nanoTime;
         maxMessagesPerRead(MAX_READS_PER_TURN);
     }
 
@@ -119,7 +122,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
                 }
                 turnBytes = hasTurn ? Math.max(MIN_TURN_BYTES, (PASS_BYTES - pass.bytes) / pass.crowd()) : 0;
                 readBytes = 0;
-                long now = System.nanoTime();
+                long now = nanoTime.getAsLong();
                 if (isIdle) {
                     savedBytes = Math.clamp(savedBytes + (now - startNanos) / NANOS_PER_SAVED_BYTE, 0, MAX_SAVED_BYTES);
                 }
@@ -153,7 +156,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
                 wasBusy = turnBytes == 0 || readBytes >= MIN_TURN_BYTES;
                 if (wasBusy) {
                     Pass pass = PASS.get();
-                    long took = turnBytes == 0 ? 0 : System.nanoTime() - startNanos;
+                    long took = turnBytes == 0 ? 0 : nanoTime.getAsLong() - startNanos;
                     pass.nanos += took;
                     pass.savedNanos += usesSaved ? took : 0;
                     nextPass = turnBytes == 0 ? nextPass : pass.planTurn();

@@ -23,10 +23,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Uses a real Netty server with one thread. */
+/** Uses a real Netty server with one thread, and a clock that only the test moves. */
 class ReadTurnsTest {
     private static final int CONNECTIONS = 100;
 
@@ -41,6 +42,7 @@ class ReadTurnsTest {
     private final AtomicInteger received = new AtomicInteger();
     private final AtomicInteger receivedBeforeLastTurn = new AtomicInteger();
 
+    private final AtomicLong nanos = new AtomicLong();
     private volatile Duration work = Duration.ZERO;
 
     /** The connections that each pass has read. */
@@ -57,9 +59,9 @@ class ReadTurnsTest {
         }
 
         @Override
-        protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) throws InterruptedException {
+        protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
             if (passes.size() > 1 && passes.size() < 6) {
-                Thread.sleep(work);
+                nanos.addAndGet(work.toNanos());
             }
             if (served.add(context.channel())) {
                 receivedBeforeLastTurn.set(received.get());
@@ -111,8 +113,9 @@ class ReadTurnsTest {
         connect();
         sockets.getLast().getOutputStream().write(1);
         await().atMost(TIMEOUT).until(() -> received.get() == 1);
+        thread.submit(() -> {}).syncUninterruptibly(); // the turn has ended
         received.set(0);
-        Thread.sleep(Duration.ofMillis(700)); // a longer pause only saves more
+        nanos.addAndGet(Duration.ofMillis(700).toNanos());
 
         send();
 
@@ -127,7 +130,7 @@ class ReadTurnsTest {
     }
 
     private void connect() throws IOException {
-        ClientLimits limits = new ClientLimits(Optional.empty(), Optional.empty(), System::nanoTime);
+        ClientLimits limits = new ClientLimits(Optional.empty(), Optional.empty(), nanos::get);
         Channel server = new ServerBootstrap()
                 .group(thread)
                 .channelFactory(() -> new LimitedServerChannel(CONNECTIONS, ClientLimits.Port.CLIENT, limits))
