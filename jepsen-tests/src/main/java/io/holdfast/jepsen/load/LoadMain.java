@@ -120,7 +120,7 @@ public final class LoadMain {
                 }
                 return switch (workload) {
                     case REDIS_MIXED -> RedisCaller.ofHoldfast(redis, order.door("redis"), i);
-                    case ETCD_MIXED -> ofOtherProtocols(order, i, library, redis);
+                    case ALL_PROTOCOLS -> ofOtherProtocols(order, i, library, redis);
                     default -> new WireCaller(nodes, i % nodes.size(), DUPLICATES);
                 };
             };

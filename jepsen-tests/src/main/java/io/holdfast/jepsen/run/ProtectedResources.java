@@ -27,7 +27,7 @@ final class ProtectedResources implements AutoCloseable {
                     addresses.put(workload, database.address());
                     ends.add(database::close);
                 }
-                case LOCK, READ_WRITE, SEMAPHORE, ELECTION, REDIS_MIXED, ETCD_MIXED, HOLDERS -> {}
+                case LOCK, READ_WRITE, SEMAPHORE, ELECTION, REDIS_MIXED, ALL_PROTOCOLS, HOLDERS -> {}
             }
         }
     }

@@ -32,7 +32,7 @@ class FaultRunIT {
         "FENCED, client-pause lost-answers",
         "SEMAPHORE, members snapshots client-kill",
         "HOLDERS, leader-kill client-cut",
-        "ETCD_MIXED, leader-kill partition-leader"
+        "ALL_PROTOCOLS, leader-kill partition-leader"
     })
     void every_rule_is_kept_and_every_fault_takes_effect(Workload workload, String nemeses)
             throws IOException, InterruptedException {
