@@ -142,6 +142,13 @@ final class EtcdDriver implements PortDriver {
     }
 
     @Override
+    public void startWaiting(PipelinedLine line, Duration ttl) throws IOException {
+        acquire(line, "busy", ttl);
+        context.run(line, grant("waiter", ttl));
+        line.send(List.of(lock("busy", "waiter")));
+    }
+
+    @Override
     public void prepare(PipelinedLine line) throws IOException {
         int bytes = context.amount(Factor.ANSWER_SIZE);
         int piece = Math.min(bytes, VALUE_BYTES);

@@ -137,6 +137,17 @@ final class KeeperDriver implements PortDriver {
     }
 
     @Override
+    public void startWaiting(PipelinedLine line, Duration ttl) throws IOException {
+        for (String folder : List.of("/" + context.prefix(), path("events"), path("busy"))) {
+            int container = CreateMode.CONTAINER.toFlag();
+            CreateRequest create = new CreateRequest(folder, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, container);
+            context.run(line, request(OpCode.createContainer, create));
+        }
+        context.run(line, 2, i -> join("busy/lock-"));
+        line.send(List.of(request(OpCode.getChildren, new GetChildrenRequest(path("busy"), true))));
+    }
+
+    @Override
     public void prepare(PipelinedLine line) throws IOException {
         context.run(line, create("/" + context.prefix(), 0, CreateMode.PERSISTENT));
         context.run(line, FOLDERS.size(), i -> create(path(FOLDERS.get(i)), 0, CreateMode.PERSISTENT));

@@ -219,6 +219,13 @@ final class NativeDriver implements PortDriver {
     }
 
     @Override
+    public void startWaiting(PipelinedLine line, Duration ttl) throws IOException {
+        acquire(line, "busy", ttl);
+        line.send(
+                List.of(encode(acquireRequest("busy", "waiter", ttl.toMillis()).setWaitMs(ttl.toMillis()))));
+    }
+
+    @Override
     public void prepare(PipelinedLine line) throws IOException {
         context.run(line, encode(acquireSet("answer", context.amount(Factor.ANSWER_SIZE))));
         context.run(line, encode(acquireRequest("busy", "first", TTL_MILLIS)));

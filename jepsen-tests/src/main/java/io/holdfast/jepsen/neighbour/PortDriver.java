@@ -24,6 +24,12 @@ interface PortDriver {
 
     void release(PipelinedLine line, String name) throws IOException;
 
+    /**
+     * Starts to wait in a queue, and returns without an answer. Makes {@link #prepare} unnecessary for watchers and for
+     * {@link #acquireMany}. All that it stores ends by itself when the client is gone.
+     */
+    void startWaiting(PipelinedLine line, Duration ttl) throws IOException;
+
     /** Stores what the other steps need, and acquires the locks of {@link Factor#HOLDERS}. */
     void prepare(PipelinedLine line) throws IOException;
 

@@ -91,6 +91,11 @@ final class RedisDriver implements PortDriver {
     }
 
     @Override
+    public void startWaiting(PipelinedLine line, Duration ttl) throws IOException {
+        line.send(listeners(Factor.WAITERS, 0, 1));
+    }
+
+    @Override
     public void prepare(PipelinedLine line) throws IOException {
         int bytes = context.amount(Factor.ANSWER_SIZE);
         int piece = Math.min(bytes, VALUE_BYTES);

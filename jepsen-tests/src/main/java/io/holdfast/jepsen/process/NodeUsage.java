@@ -1,25 +1,30 @@
-package io.holdfast.jepsen.support;
+package io.holdfast.jepsen.process;
 
 import io.holdfast.jepsen.network.SystemCommand;
-import io.holdfast.jepsen.process.NodeProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/** The processor time and memory that the process of a node uses. */
+/** Measures what the process of a node uses. Needs Linux. */
 public final class NodeUsage {
     private static final Pattern HISTOGRAM_TOTAL = Pattern.compile("(?m)^Total +[0-9]+ +([0-9]+)$");
 
     private NodeUsage() {}
 
-    static Duration cpuTime(NodeProcess node) {
+    /** {@return the processor time since the start of the process} */
+    public static Duration cpuTime(NodeProcess node) {
         return ProcessHandle.of(node.pid())
                 .flatMap(process -> process.info().totalCpuDuration())
                 .orElseThrow(() -> new IllegalStateException("the CPU time of " + node.id() + " is unknown"));
     }
 
-    static long residentBytes(NodeProcess node) {
+    /** {@return the resident memory} */
+    public static long residentBytes(NodeProcess node) {
         return Long.parseLong(SystemCommand.run("ps", "-o", "rss=", "-p", Long.toString(node.pid()))
                         .strip())
                 * 1024;
@@ -27,12 +32,43 @@ public final class NodeUsage {
 
     /** {@return the size of all live objects, after a garbage collection} */
     public static long liveHeapBytes(NodeProcess node) {
-        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        String histogram = SystemCommand.run(jcmd, Long.toString(node.pid()), "GC.class_histogram");
+        String histogram = histogram(node);
         Matcher total = HISTOGRAM_TOTAL.matcher(histogram);
         if (!total.find()) {
             throw new IllegalStateException("jcmd printed no total: " + histogram);
         }
         return Long.parseLong(total.group(1));
+    }
+
+    /** {@return the number and size of the live objects of each class, after a garbage collection} */
+    public static String histogram(NodeProcess node) {
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        return SystemCommand.run(jcmd, Long.toString(node.pid()), "GC.class_histogram");
+    }
+
+    /** {@return the number of open files and sockets} */
+    public static long openFiles(NodeProcess node) {
+        return countInProc(node, "fd");
+    }
+
+    /** {@return the number of threads} */
+    public static long threads(NodeProcess node) {
+        return countInProc(node, "task");
+    }
+
+    private static long countInProc(NodeProcess node, String folder) {
+        try (Stream<Path> entries = Files.list(Path.of("/proc", Long.toString(node.pid()), folder))) {
+            return entries.count();
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read the process of " + node.id(), e);
+        }
+    }
+
+    /** {@return the space that the data folder uses; a file that snapshots share counts once} */
+    public static long diskBytes(NodeProcess node) {
+        // du fails if the node deletes a file meanwhile, but it still prints the sum.
+        String sum = SystemCommand.run(
+                "sh", "-c", "du -sk \"$0\" 2>/dev/null | cut -f 1", node.data().toString());
+        return Long.parseLong(sum.strip()) * 1024;
     }
 }

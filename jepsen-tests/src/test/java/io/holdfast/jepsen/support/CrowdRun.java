@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.NodeUsage;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.support.WatchCrowd.Guest;
 import java.time.Duration;

@@ -2,6 +2,7 @@ package io.holdfast.jepsen.support;
 
 import io.grpc.StatusRuntimeException;
 import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.NodeUsage;
 import java.util.List;
 import java.util.Locale;
 

@@ -1,0 +1,31 @@
+package io.holdfast.jepsen.longrun;
+
+import java.util.List;
+
+/**
+ * Decides whether the use of a resource levels off. It compares the last third of a run with the middle third, because
+ * caches and histories fill during the first. It uses medians, because the log grows and shrinks between snapshots.
+ *
+ * @param node the id of the node
+ * @param resource what was measured
+ * @param samples at equal intervals; at least three
+ */
+public record Trend(String node, NodeResource resource, List<Long> samples) {
+    /** Copies the list. */
+    public Trend {
+        samples = List.copyOf(samples);
+    }
+
+    /** {@return the median of a third of the samples, counted from 0} */
+    public long medianOfThird(int third) {
+        List<Long> sorted = samples.subList(third * samples.size() / 3, (third + 1) * samples.size() / 3).stream()
+                .sorted()
+                .toList();
+        return sorted.get(sorted.size() / 2);
+    }
+
+    /** {@return whether the last third exceeds the middle third by no more than the tolerance of the resource} */
+    public boolean levelsOff() {
+        return medianOfThird(2) - medianOfThird(1) <= resource.tolerance();
+    }
+}
