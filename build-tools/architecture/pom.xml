@@ -13,6 +13,8 @@
   <description>Checks the dependencies between the packages of all modules. It reads their classes, so it is built last.</description>
 
   <properties>
+    <!-- Also in the profile after-test, because the quick tests do not run this module. -->
+    <unit.tests.chosen/>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -79,4 +81,20 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <!-- Like the other checks of the code, it runs in `verify`. Reading all classes is too slow for the quick tests. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-test</id>
+            <phase>integration-test</phase>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

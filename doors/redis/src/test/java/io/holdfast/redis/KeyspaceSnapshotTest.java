@@ -56,6 +56,7 @@ class KeyspaceSnapshotTest {
 
     /** The lock table has rules of its own for what it loads, and a transaction takes several locks at once. */
     @Test
+    @Tag("slow")
     void the_whole_store_can_be_loaded_after_random_commands_and_transactions() throws IOException {
         RandomCommands commands = new RandomCommands(1, RandomCommands.libraryScripts()).withLaterCommands();
         RedisTable store = new RedisTable(FeatureLevel.NEWEST);

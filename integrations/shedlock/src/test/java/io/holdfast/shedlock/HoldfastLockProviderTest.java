@@ -33,6 +33,7 @@ import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -190,6 +191,7 @@ class HoldfastLockProviderTest {
     }
 
     @Test
+    @Tag("slow")
     void a_job_keeps_its_lock_for_a_lockAtMostFor_above_the_longest_lease() throws InterruptedException {
         take(provider, ofHours(40), ZERO);
 
@@ -197,6 +199,7 @@ class HoldfastLockProviderTest {
     }
 
     @Test
+    @Tag("slow")
     void a_long_extension_is_renewed_after_the_thread_that_took_the_lock_has_ended() throws InterruptedException {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         Thread first = new Thread(() -> take(provider, ofMillis(300), ZERO));
@@ -232,6 +235,7 @@ class HoldfastLockProviderTest {
     }
 
     @Test
+    @Tag("slow")
     void a_job_whose_long_lock_cannot_be_renewed_is_interrupted_while_it_still_has_the_lock() {
         take(provider, ofHours(40), ZERO);
         holdfast.cutOff(worker);

@@ -49,6 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -403,6 +404,7 @@ class BadInputTest {
     }
 
     @Test
+    @Tag("slow")
     void the_size_limit_applies_to_a_compressed_request_after_unpacking() {
         StatusRuntimeException failure =
                 catchThrowableOfType(StatusRuntimeException.class, () -> listCompressed(5 << 20));

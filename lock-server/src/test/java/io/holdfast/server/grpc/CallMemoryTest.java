@@ -70,6 +70,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The memory of calls under way is limited, and is free again when they end (invariant I8). */
+@Tag("slow")
 class CallMemoryTest {
     private static final int MAX_BYTES = 256 << 10;
 

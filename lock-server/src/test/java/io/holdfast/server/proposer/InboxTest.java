@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class InboxTest {
@@ -55,6 +56,7 @@ class InboxTest {
     }
 
     @Test
+    @Tag("slow")
     void whatever_arrives_an_operation_waits_at_most_five_entries_for_itself_and_for_each_one_ahead() {
         for (int seed = 0; seed < 100; seed++) {
             Random random = new Random(seed);

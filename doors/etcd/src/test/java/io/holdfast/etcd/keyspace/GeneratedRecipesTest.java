@@ -8,11 +8,13 @@ import io.holdfast.etcd.keyspace.RecipeClient.Variation;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@link RecipeHistory}. The system property {@code holdfast.histories} sets the number of histories. */
+@Tag("slow")
 class GeneratedRecipesTest {
     private static final int HISTORIES =
             Integer.getInteger("holdfast.histories", Boolean.getBoolean("holdfast.nightly") ? 100_000 : 500);

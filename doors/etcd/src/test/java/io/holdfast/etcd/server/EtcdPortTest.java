@@ -53,6 +53,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -439,6 +440,7 @@ class EtcdPortTest {
 
     /** Allocated bytes stand for work here, because they do not depend on the load of the machine. */
     @Test
+    @Tag("slow")
     void the_work_for_many_watches_and_one_large_revision_is_their_sum_and_not_their_product() {
         long tenth = allocatedForWatchedDeletion("a/", 100);
         long whole = allocatedForWatchedDeletion("b/", 1_000);

@@ -15,9 +15,11 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.proto.ConnectRequest;
 import org.apache.zookeeper.proto.RequestHeader;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random and damaged input. {@code -Dholdfast.fuzz} sets the number of requests, of which each seed has 100. */
+@Tag("slow")
 class KeeperFuzzTest {
     private static final int SEEDS = Integer.getInteger("holdfast.fuzz", 2_000) / 100;
 

@@ -6,12 +6,14 @@ import io.holdfast.core.model.FeatureLevel;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Generated lock recipes beside native clients. {@code -Dholdfast.histories} sets the number of histories,
  * {@code -Dholdfast.seed} the seed of the first, and {@code -Dholdfast.level} the feature level.
  */
+@Tag("slow")
 class RecipeHistoriesTest {
     private static final int HISTORIES =
             Integer.getInteger("holdfast.histories", Boolean.getBoolean("holdfast.nightly") ? 10_000 : 200);

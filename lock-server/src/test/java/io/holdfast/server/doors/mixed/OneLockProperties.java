@@ -20,11 +20,13 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.RandomDistribution;
+import net.jqwik.api.Tag;
 
 /**
  * One name is one lock: clients of all protocols use the same locks in random order, on the real lock table and the
  * real keyspaces. The system property {@code holdfast.variants} sets how many histories each try runs.
  */
+@Tag("slow")
 class OneLockProperties {
     private static final List<String> LOCKS = List.of("a", "b");
     private static final int HISTORIES =
