@@ -15,7 +15,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, convictions, mutants, matrix, simulation]
+        parts:
+          - models control jdk-21 kazoo jetcd curator many-clients simulation
+          - mutants neighbours planted
+          - tests
+          - seeds
+          - matrix
+          - long-run
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
@@ -24,14 +30,14 @@ jobs:
           java-version: 25
       - uses: mamba-org/setup-micromamba@v2
       # As root, because some tests need network namespaces and mounts.
-      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true .ci/nightly ${{ matrix.part }}
-      - if: failure()
+      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true .ci/nightly ${{ matrix.parts }}
+      - if: always()
         run: sudo chown -R "$USER" .
-      - if: failure()
+      - if: always()
         uses: actions/upload-artifact@v4
         with:
-          name: reports-of-${{ matrix.part }}
+          name: results-of-${{ matrix.parts }}
           path: |
-            **/target/*-reports
+            docs/contributors/testing.md
             **/target/clusters/**/*.log
-            target/nightly-matrix
+            target/nightly

@@ -44,7 +44,7 @@ public final class ModelChecker {
         this.folder = folder.toAbsolutePath();
     }
 
-    /** {@return the names of the small models, which are part of every build} */
+    /** {@return the names of the small models, which the nightly run checks} */
     public List<String> models() throws IOException {
         try (Stream<Path> files = Files.list(folder)) {
             return files.map(file -> String.valueOf(file.getFileName()))
