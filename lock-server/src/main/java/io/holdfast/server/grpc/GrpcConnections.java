@@ -36,7 +36,7 @@ final class GrpcConnections extends ServerTransportFilter {
 
     private final ConnectionBuffers answers;
     private final PortCounts counts;
-    private final OutputTurns callTurns = new OutputTurns(4);
+    private final OutputTurns callTurns = new OutputTurns(1);
     private final OutputTurns eventTurns = new OutputTurns(EVENT_MESSAGES_PER_PASS);
     private final Map<Ends, Attributes> accepted = new ConcurrentHashMap<>();
 

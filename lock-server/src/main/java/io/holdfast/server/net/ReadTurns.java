@@ -34,8 +34,11 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
 
     private static final long NANOS_PER_SAVED_BYTE = Duration.ofSeconds(2).toNanos() / MAX_SAVED_BYTES;
 
-    /** The default of Netty for sockets. */
-    private static final int MAX_READS_PER_TURN = 16;
+    /** Netty handles all requests of one read at once. With small reads, a turn can end when its time is over. */
+    static final int MAX_READ_BYTES = 2 << 10;
+
+    /** A new connection waits like a busy one for this time, because hundreds can begin their floods together. */
+    private static final long NEW_NANOS = Duration.ofSeconds(1).toNanos();
 
     private static final ThreadLocal<Pass> PASS = ThreadLocal.withInitial(Pass::new);
 
@@ -47,7 +50,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
         this.connection = connection;
         this.sender = sender;
         this.nanoTime = nanoTime;
-        maxMessagesPerRead(MAX_READS_PER_TURN);
+        maxMessagesPerRead(MAX_SAVED_BYTES / MAX_READ_BYTES);
     }
 
     /** Counts the busy connections of one thread, and gives each the pass of its next turn. */
@@ -96,6 +99,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
     @SuppressWarnings("deprecation") // Netty has deprecated the type that its own interface returns
     public Handle newHandle() {
         return new DelegatingHandle(super.newHandle()) {
+            private final long openedNanos = nanoTime.getAsLong();
             private long nextPass;
 
             /** With 0, Netty reads nothing, and finds the socket again in the next pass. */
@@ -103,6 +107,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
 
             private int readBytes;
             private boolean wasBusy;
+            private boolean isOverTime;
             private long startNanos;
 
             /** Whether the last turn has read all bytes. */
@@ -116,13 +121,14 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
                 super.reset(config);
                 Pass pass = PASS.get();
                 boolean hasTurn = pass.number >= nextPass;
-                if (hasTurn && wasBusy && pass.nanos >= MAX_PASS_NANOS) {
+                long now = nanoTime.getAsLong();
+                if (hasTurn && (wasBusy || now - openedNanos < NEW_NANOS) && pass.nanos >= MAX_PASS_NANOS) {
                     pass.isCut = true;
                     hasTurn = false;
                 }
                 turnBytes = hasTurn ? Math.max(MIN_TURN_BYTES, (PASS_BYTES - pass.bytes) / pass.crowd()) : 0;
                 readBytes = 0;
-                long now = nanoTime.getAsLong();
+                isOverTime = false;
                 if (isIdle) {
                     savedBytes = Math.clamp(savedBytes + (now - startNanos) / NANOS_PER_SAVED_BYTE, 0, MAX_SAVED_BYTES);
                 }
@@ -133,7 +139,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
 
             @Override
             public ByteBuf allocate(ByteBufAllocator allocator) {
-                return allocator.ioBuffer(Math.min(Math.max(guess(), MIN_TURN_BYTES), turnBytes - readBytes));
+                return allocator.ioBuffer(Math.min(MAX_READ_BYTES, turnBytes - readBytes));
             }
 
             @Override
@@ -144,7 +150,11 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
 
             @Override
             public boolean continueReading() {
-                return readBytes < turnBytes && super.continueReading();
+                if (readBytes >= turnBytes || !super.continueReading()) {
+                    return false;
+                }
+                isOverTime = nanoTime.getAsLong() - startNanos >= MAX_PASS_NANOS;
+                return !isOverTime;
             }
 
             @Override
@@ -152,7 +162,7 @@ final class ReadTurns extends AdaptiveRecvByteBufAllocator {
                 super.readComplete();
                 sender.received(readBytes);
                 savedBytes = Math.max(0, savedBytes - readBytes);
-                isIdle = readBytes < turnBytes;
+                isIdle = readBytes < turnBytes && !isOverTime;
                 wasBusy = turnBytes == 0 || readBytes >= MIN_TURN_BYTES;
                 if (wasBusy) {
                     Pass pass = PASS.get();

@@ -44,6 +44,7 @@ class ReadTurnsTest {
 
     private final AtomicLong nanos = new AtomicLong();
     private volatile Duration work = Duration.ZERO;
+    private volatile int firstSlowPass = 2;
 
     /** The connections that each pass has read. */
     private final List<Set<Channel>> passes = new ArrayList<>();
@@ -60,7 +61,7 @@ class ReadTurnsTest {
 
         @Override
         protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
-            if (passes.size() > 1 && passes.size() < 6) {
+            if (passes.size() >= firstSlowPass && passes.size() < 6) {
                 nanos.addAndGet(work.toNanos());
             }
             if (served.add(context.channel())) {
@@ -122,6 +123,36 @@ class ReadTurnsTest {
         assertThat(passes.stream().filter(it -> it.containsAll(passes.getFirst())))
                 .as("the passes that have read it")
                 .hasSize(2);
+    }
+
+    @Test
+    void saved_bytes_do_not_extend_a_turn_beyond_its_time() throws Exception {
+        connect();
+        sockets.getLast().getOutputStream().write(1);
+        await().atMost(TIMEOUT).until(() -> received.get() == 1);
+        thread.submit(() -> {}).syncUninterruptibly(); // the turn has ended
+        nanos.addAndGet(Duration.ofSeconds(2).toNanos());
+        work = Duration.ofNanos(ReadTurns.MAX_PASS_NANOS);
+        firstSlowPass = 0;
+
+        thread.submit(() -> {
+                    sockets.getLast().getOutputStream().write(new byte[SENT_BYTES]);
+                    return true;
+                })
+                .syncUninterruptibly();
+        await().atMost(TIMEOUT).until(() -> received.get() == 1 + SENT_BYTES);
+
+        assertThat(passes).hasSizeGreaterThan(4);
+    }
+
+    @Test
+    void a_new_connection_with_expensive_requests_ends_the_pass_for_other_new_ones() throws IOException {
+        work = Duration.ofNanos(ReadTurns.MAX_PASS_NANOS);
+        firstSlowPass = 0;
+
+        sendAtOnce();
+
+        assertThat(passes.getFirst()).hasSize(1);
     }
 
     private void sendAtOnce() throws IOException {
