@@ -51,9 +51,9 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private static final long MAX_READ_NANOS = Duration.ofMillis(20).toNanos();
 
     /** For entries with up to this many operations, waking another thread costs more than the work. */
-    private static final int FEW = 4;
+    private static final int MAX_SMALL_ENTRY_COMMANDS = 4;
 
-    private static final int FEW_BYTES = 4 << 10;
+    private static final int MAX_SMALL_ENTRY_BYTES = 4 << 10;
 
     private final ProposerConfig config;
     private final EntryLog log;
@@ -272,7 +272,10 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
      * @return the entry that the caller must send
      */
     private @Nullable InFlightEntry startOrWake() {
-        if (!wasLastEntrySmall || !inbox.hasAtMost(FEW, FEW_BYTES) || waker == null || nanosToWait() > 0) {
+        if (!wasLastEntrySmall
+                || !inbox.hasAtMost(MAX_SMALL_ENTRY_COMMANDS, MAX_SMALL_ENTRY_BYTES)
+                || waker == null
+                || nanosToWait() > 0) {
             wake();
             return null;
         }
@@ -369,7 +372,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         next.readNanos = leaseTimeNanos;
         inFlight = next;
         isAppending = true;
-        wasLastEntrySmall = batch.size() <= FEW;
+        wasLastEntrySmall = batch.size() <= MAX_SMALL_ENTRY_COMMANDS;
         return next;
     }
 
@@ -574,7 +577,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
      *     of keyspaces can be large
      */
     public boolean hasFewAnswers(Entry entry, Applied applied) {
-        if (entry.commands().size() > FEW || applied.events().size() > 2 * FEW) {
+        if (entry.commands().size() > MAX_SMALL_ENTRY_COMMANDS
+                || applied.events().size() > 2 * MAX_SMALL_ENTRY_COMMANDS) {
             return false;
         }
         lock.lock();
