@@ -24,6 +24,7 @@ import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.routing.PeerForwarder;
+import io.holdfast.v1.Calls;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.WatchServiceGrpc;
 import java.util.List;
@@ -53,8 +54,11 @@ final class CallMemory implements ServerInterceptor {
     /** A request exists as a message and as a command, and a text can need two bytes for each byte that was sent. */
     private static final int REQUEST_FACTOR = 3;
 
-    /** A connection can use the reserve while its calls have less than this fraction of the ordinary account. */
-    private static final int MODEST_DIVISOR = 2_048;
+    /**
+     * A connection can have this fraction of what is free in the reserve. The shares shrink as more connections use it,
+     * so room remains for a further one.
+     */
+    private static final int MODEST_DIVISOR = 128;
 
     /** The factor for a request that is only kept. */
     private static final int KEPT_FACTOR = 2;
@@ -64,8 +68,8 @@ final class CallMemory implements ServerInterceptor {
     /** The items of a smaller request are not counted, to save time. */
     private static final int FEW_ITEMS_BYTES = 256;
 
-    /** A larger call is not modest, whatever else its connection does. */
-    private static final int MODEST_CALL_BYTES = 32 << 10;
+    /** The least share of a connection: one small call. */
+    private static final int MIN_SHARE_BYTES = 2 * CALL_BYTES;
 
     /** This much of the headers, and of a request that is only kept, belongs to the fixed cost of a call or watcher. */
     private static final int SMALL_BYTES = 1 << 10;
@@ -79,8 +83,8 @@ final class CallMemory implements ServerInterceptor {
     /** The arrays for the name or the value of a header. */
     private static final int HEADER_PART_BYTES = 24;
 
-    /** A connection can use the second half of the account for renewals while it has less than this fraction of it. */
-    private static final int MODEST_KEEPING_DIVISOR = 64;
+    /** Like {@link #MODEST_DIVISOR}, for the second half of the account for renewals. */
+    private static final int MODEST_KEEPING_DIVISOR = 16;
 
     private static final Context.Key<IncompleteRequest> INCOMPLETE = Context.key("holdfast-incomplete-request");
 
@@ -94,6 +98,13 @@ final class CallMemory implements ServerInterceptor {
     private record Account(long maxBytes, AtomicLong used) {
         boolean isFull() {
             return used.get() >= maxBytes;
+        }
+
+        /** The last quarter is for connections that have no other call under way. */
+        boolean isWithinShare(AtomicLong ofConnection, long added, int divisor) {
+            long before = ofConnection.get();
+            long free = maxBytes - used.get() - (before == 0 ? 0 : maxBytes / 4);
+            return free > 0 && before + added <= Math.max(MIN_SHARE_BYTES, free / divisor);
         }
     }
 
@@ -180,7 +191,12 @@ final class CallMemory implements ServerInterceptor {
         if (incomplete != null) {
             incomplete.call.compareAndSet(null, counted);
         }
-        Context context = Context.current().withValue(ClientConnectionMemory.CLIENT_USES_MUCH, counted::usesMuch);
+        Context context = Context.current()
+                .withValues(
+                        ClientConnectionMemory.CLIENT_USES_MUCH,
+                        counted::usesMuch,
+                        ClientConnectionMemory.OF_CALL,
+                        counted.connection);
         ServerCall.Listener<Q> handler = Contexts.interceptCall(context, counted, headers, next);
         counted.started();
         return new SimpleForwardingServerCallListener<>(handler) {
@@ -229,6 +245,9 @@ final class CallMemory implements ServerInterceptor {
     }
 
     private static long itemsOf(Message message) {
+        if (message instanceof Calls calls) {
+            return calls.getCallsCount() + calls.getCancelledCount(); // the most frequent one needs no reflection
+        }
         long items = 0;
         for (Object value : message.getAllFields().values()) {
             for (Object item : value instanceof List<?> list ? list : List.of(value)) {
@@ -291,8 +310,7 @@ final class CallMemory implements ServerInterceptor {
                 // A node's own commands renew many sessions. Those of its clients can be renewals too.
                 return headers.containsKey(PeerForwarder.OWN_REQUEST) ? keeping : doorReserve;
             }
-            boolean isModest = bytes <= MODEST_CALL_BYTES
-                    && connection.requestBytes().get() < ordinary.maxBytes() / MODEST_DIVISOR;
+            boolean isModest = reserve.isWithinShare(connection.requestBytes(), bytes, MODEST_DIVISOR);
             boolean getsReserve = isForwarded.test(headers) ? isModestAtFollower() : isModest;
             return usual.equals(ordinary) && getsReserve ? reserve : usual;
         }
@@ -358,10 +376,9 @@ final class CallMemory implements ServerInterceptor {
         }
 
         private boolean exceedsShare(long bytes) {
-            long modest = Math.max(keeping.maxBytes() / MODEST_KEEPING_DIVISOR, 2 * CALL_BYTES);
             return account.equals(keeping)
                     && keeping.used().get() >= keeping.maxBytes() / 2
-                    && connection.keepingBytes().get() + bytes > modest
+                    && !keeping.isWithinShare(connection.keepingBytes(), bytes, MODEST_KEEPING_DIVISOR)
                     && !isModestAtFollower();
         }
 

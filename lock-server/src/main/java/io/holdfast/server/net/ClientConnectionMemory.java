@@ -28,6 +28,9 @@ public record ClientConnectionMemory(
     public static final Metadata.Key<String> USES_MUCH =
             Metadata.Key.of("holdfast-uses-much", Metadata.ASCII_STRING_MARSHALLER);
 
+    /** The connection of the present call. */
+    public static final Context.Key<ClientConnectionMemory> OF_CALL = Context.key("holdfast-connection");
+
     /** Tells whether the client of the present call uses much memory. */
     public static final Context.Key<BooleanSupplier> CLIENT_USES_MUCH =
             Context.keyWithDefault("holdfast-uses-much", () -> false);

@@ -1,5 +1,6 @@
 package io.holdfast.server.routing;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -13,6 +14,7 @@ import io.holdfast.server.access.Admission;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.v1.ErrorReason;
@@ -28,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -256,14 +259,67 @@ public final class LeaderRouter {
     }
 
     private <Q, A> void attempt(Call<Q, A> call) {
-        if (call.isOver()) {
+        AtomicReference<@Nullable Call<Q, A>> awaited = call.awaited;
+        ClientConnectionMemory client = ClientConnectionMemory.OF_CALL.get(call.context);
+        // An acquire that waits for a lock would keep its place for too long.
+        if (client == null
+                || call.isForwarded
+                || call.isOnStream
+                || !call.operation.maxWait().isZero()
+                || cluster.isLeading()) {
+            var unused = start(call, response -> {});
             return;
+        }
+        ForwardTurns turns = peers.turnsOf(call.method);
+        int bytes = sizeOf(call.request);
+        turns.add(client, bytes, () -> startInTurn(awaited.get(), response -> turns.ended(bytes, sizeOf(response))));
+    }
+
+    private static int sizeOf(@Nullable Object message) {
+        return message instanceof MessageLite it ? it.getSerializedSize() : -1;
+    }
+
+    private <Q, A> boolean startInTurn(@Nullable Call<Q, A> call, Consumer<@Nullable A> onEnd) {
+        if (call == null) {
+            return false;
+        }
+        if (System.nanoTime() - call.arrivedNanos
+                > peers.timeout().plus(leaderWait).toNanos()) {
+            ended(
+                    call,
+                    null,
+                    ApiException.because(
+                            ErrorReason.OVERLOADED,
+                            "too many such requests wait at node " + nodeId + " for the leader; try again later"));
+            return false;
+        }
+        // A forwarded call ends with the context in which it is created.
+        Context before = call.context.attach();
+        try {
+            return start(call, onEnd);
+        } finally {
+            call.context.detach(before);
+        }
+    }
+
+    /** {@return whether the call is under way, so that {@code onEnd} will get its response, or null} */
+    private <Q, A> boolean start(Call<Q, A> call, Consumer<@Nullable A> onEnd) {
+        if (call.isOver()) {
+            return false;
         }
         try {
             AtomicReference<@Nullable Call<Q, A>> awaited = call.awaited;
-            var unused = execute(call).whenComplete((response, failure) -> ended(awaited.get(), response, failure));
+            var unused = execute(call).whenComplete((response, failure) -> {
+                try {
+                    ended(awaited.get(), response, failure);
+                } finally {
+                    onEnd.accept(response);
+                }
+            });
+            return true;
         } catch (RuntimeException e) {
-            failed(call, e);
+            ended(call, null, e);
+            return false;
         }
     }
 

@@ -33,6 +33,7 @@ import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
@@ -44,6 +45,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -91,6 +94,10 @@ public final class PeerForwarder implements AutoCloseable {
 
     // By endpoint: a member with a new address gets a new connection.
     private final Map<String, Peer> peers = new ConcurrentHashMap<>();
+
+    private final Map<String, ForwardTurns> turns = new ConcurrentHashMap<>();
+    private final ExecutorService backlogThread =
+            Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-backlog"));
 
     /**
      * Creates a forwarder without connections.
@@ -181,6 +188,10 @@ public final class PeerForwarder implements AutoCloseable {
     /** {@return whether another node forwarded the present request} */
     static boolean isForwarded() {
         return IS_FORWARDED.get();
+    }
+
+    ForwardTurns turnsOf(MethodDescriptor<?, ?> method) {
+        return turns.computeIfAbsent(method.getFullMethodName(), it -> new ForwardTurns(backlogThread));
     }
 
     AccessControl access() {
@@ -330,6 +341,7 @@ public final class PeerForwarder implements AutoCloseable {
 
     @Override
     public void close() {
+        backlogThread.shutdownNow();
         List<ManagedChannel> channels = peers.values().stream()
                 .flatMap(peer -> peer.shutDown().stream())
                 .toList();

@@ -263,6 +263,44 @@ class CallMemoryTest {
     }
 
     @Test
+    void hundreds_of_connections_leave_room_in_the_reserves_for_a_further_one() {
+        for (MethodDescriptor<?, ?> method :
+                List.of(LockServiceGrpc.getGetLockMethod(), LockServiceGrpc.getRenewMethod())) {
+            CallMemory memory = new CallMemory(64 << 20, headers -> false);
+            Attributes first = newConnection();
+            while (isAccepted(memory, method, first, 100)) {}
+            for (int i = 0; i < 1_000; i++) {
+                Attributes connection = newConnection();
+                while (isAccepted(memory, method, connection, 100)) {}
+            }
+
+            assertThat(isAccepted(memory, method, newConnection(), 100))
+                    .as(method.getFullMethodName())
+                    .isTrue();
+        }
+    }
+
+    private static Attributes newConnection() {
+        return Attributes.newBuilder()
+                .set(ClientConnectionMemory.KEY, ClientConnectionMemory.of(Attributes.EMPTY))
+                .build();
+    }
+
+    private static boolean isAccepted(
+            CallMemory memory, MethodDescriptor<?, ?> method, Attributes connection, int bytes) {
+        UnreadCall call = new UnreadCall();
+        call.attributes = connection;
+        call.method = LockServiceGrpc.getRenewMethod().toBuilder()
+                .setFullMethodName(method.getFullMethodName())
+                .build();
+        long before = memory.usedBytes();
+        var listener = memory.interceptCall(call, new Metadata(), (counted, headers) -> new ServerCall.Listener<>() {});
+        listener.onMessage(renewal("x".repeat(bytes)));
+        listener.onHalfClose();
+        return memory.usedBytes() > before;
+    }
+
+    @Test
     void the_request_of_a_watch_counts_until_the_watch_ends() {
         WatchRequest padded = WatchRequest.newBuilder()
                 .setName("job")
@@ -494,6 +532,7 @@ class CallMemoryTest {
     private static final class UnreadCall extends ServerCall<RenewRequest, RenewResponse> {
         ServerCall<RenewRequest, RenewResponse> counted = this;
         Attributes attributes = Attributes.EMPTY;
+        MethodDescriptor<RenewRequest, RenewResponse> method = LockServiceGrpc.getRenewMethod();
 
         @Override
         public Attributes getAttributes() {
@@ -519,7 +558,7 @@ class CallMemoryTest {
 
         @Override
         public MethodDescriptor<RenewRequest, RenewResponse> getMethodDescriptor() {
-            return LockServiceGrpc.getRenewMethod();
+            return method;
         }
     }
 

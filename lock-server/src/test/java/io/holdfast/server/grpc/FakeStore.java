@@ -26,6 +26,7 @@ public final class FakeStore implements ReplicatedStore {
     private @Nullable Outcome nextOutcome;
     private @Nullable RuntimeException nextFailure;
     private @Nullable CompletableFuture<Answer<Outcome>> nextAnswer;
+    private CompletableFuture<?> signal = CompletableFuture.completedFuture(true);
     private long leaseTimeNanos;
     private long wallTimeMillis;
     private OptionalLong ageMillis = OptionalLong.empty();
@@ -43,6 +44,11 @@ public final class FakeStore implements ReplicatedStore {
         CompletableFuture<Answer<Outcome>> answer = new CompletableFuture<>();
         nextAnswer = answer;
         return answer;
+    }
+
+    /** Executes all further commands at once, but answers them only after a signal. */
+    public synchronized void answerAfter(CompletableFuture<?> signal) {
+        this.signal = signal;
     }
 
     /** From now on, the store executes commands that older versions do not support. */
@@ -101,7 +107,8 @@ public final class FakeStore implements ReplicatedStore {
         if (outcome == null) {
             outcome = apply(List.of(command)).get(0);
         }
-        return CompletableFuture.completedFuture(new Answer<>(outcome, table.appliedIndex(), table.clockNanos()));
+        Answer<Outcome> answer = new Answer<>(outcome, table.appliedIndex(), table.clockNanos());
+        return signal.thenApply(unused -> answer);
     }
 
     private List<Outcome> apply(List<Command> entry) {

@@ -31,6 +31,7 @@ import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GetLockResponse;
+import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.ListNodeStatusesRequest;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.MemberStatus;
@@ -172,6 +173,28 @@ class LeaderRouterTest {
                 new Metadata(),
                 Requests.acquire("a", "A").build().toByteString().newInput());
         call.cancel();
+    }
+
+    @Test
+    void the_backlog_of_a_client_stays_at_the_follower_and_is_answered_in_the_end() throws Exception {
+        int calls = 2 * ForwardTurns.MAX_CALLS;
+        CompletableFuture<Boolean> signal = new CompletableFuture<>();
+        leader.store.answerAfter(signal);
+        List<Future<AcquireResponse>> responses = new ArrayList<>();
+        for (int i = 0; i < calls; i++) {
+            responses.add(LockServiceGrpc.newFutureStub(follower.channel)
+                    .acquire(Requests.acquire("lock-" + i, "A").build()));
+        }
+
+        var laterCall = follower.locks()
+                .listLocks(ListLocksRequest.newBuilder().setPageSize(calls).build());
+        signal.complete(true);
+
+        assertThat(laterCall.getLocksCount()).isLessThanOrEqualTo(ForwardTurns.MAX_CALLS);
+        for (Future<AcquireResponse> response : responses) {
+            assertThat(response.get().hasGranted()).isTrue();
+        }
+        assertThat(leader.store.commandCount()).isEqualTo(calls);
     }
 
     @Test
