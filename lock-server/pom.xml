@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.holdfast</groupId>
     <artifactId>holdfast</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>lock-server</artifactId>
   <name>Holdfast: lock-server</name>

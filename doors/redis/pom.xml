@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.holdfast</groupId>
     <artifactId>doors</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>redis-door</artifactId>
   <name>Holdfast: redis-door</name>

@@ -15,7 +15,7 @@ from ._errors import (
 from ._held import Held, Mutex
 from ._leases import Notice
 
-__version__ = "0.1.0.dev0"
+__version__ = "0.4.0.dev0"
 
 __all__ = [
     "Client",
