@@ -6,15 +6,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.SequencedMap;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
 /**
  * Keeps large answers from delaying others (invariant I8). A small request can have an answer that takes milliseconds
  * to encode, and an entry can have thousands of them. So the answers that do not fit into a slice of time wait here,
- * and the kinds of requests take turns. Only the tasks of the executor for answers use it, except for {@link #isFull}.
+ * and the kinds of requests take turns. Only the tasks of the executor for answers use it, except for {@link #add} and
+ * {@link #isFull}.
  */
 final class AnswerTurns {
     static final long SLICE_NANOS = Duration.ofMillis(20).toNanos();
@@ -25,7 +26,7 @@ final class AnswerTurns {
     private final Executor answers;
     private final LongSupplier nanoTime;
     private final SequencedMap<Class<?>, Queue<Runnable>> waiting = new LinkedHashMap<>();
-    private final Set<Class<?>> full = ConcurrentHashMap.newKeySet();
+    private final Map<Class<?>, AtomicInteger> undelivered = new ConcurrentHashMap<>();
     private long sliceStartNanos;
     private boolean isPlanned;
 
@@ -34,7 +35,7 @@ final class AnswerTurns {
         this.nanoTime = nanoTime;
     }
 
-    /** Must be called at the start of each task that calls {@link #deliver}. */
+    /** Must be called at the start of each task that runs results of {@link #add}. */
     void startSlice() {
         sliceStartNanos = nanoTime.getAsLong();
     }
@@ -43,23 +44,33 @@ final class AnswerTurns {
         return nanoTime.getAsLong() - sliceStartNanos < SLICE_NANOS;
     }
 
-    /** Delivers an answer now or in its turn. */
-    void deliver(Class<?> kind, Runnable delivery) {
+    /**
+     * Counts an answer from now on. Any thread can call this.
+     *
+     * @return what the executor for answers must run: it delivers the answer at once or in its turn
+     */
+    Runnable add(Class<?> kind, Runnable delivery) {
+        AtomicInteger count = undelivered.computeIfAbsent(kind, it -> new AtomicInteger());
+        count.incrementAndGet();
+        return () -> deliver(kind, () -> {
+            count.decrementAndGet();
+            delivery.run();
+        });
+    }
+
+    private void deliver(Class<?> kind, Runnable delivery) {
         if (!waiting.containsKey(kind) && hasTime()) {
             delivery.run();
             return;
         }
-        Queue<Runnable> ofKind = waiting.computeIfAbsent(kind, it -> new ArrayDeque<>());
-        ofKind.add(delivery);
-        if (ofKind.size() >= MAX_WAITING) {
-            full.add(kind);
-        }
+        waiting.computeIfAbsent(kind, it -> new ArrayDeque<>()).add(delivery);
         plan();
     }
 
-    /** {@return whether too many answers of this kind wait} */
+    /** {@return whether too many answers of this kind wait} Any thread can call this. */
     boolean isFull(Class<?> kind) {
-        return !full.isEmpty() && full.contains(kind);
+        AtomicInteger count = undelivered.get(kind);
+        return count != null && count.get() >= MAX_WAITING;
     }
 
     private void plan() {
@@ -84,9 +95,6 @@ final class AnswerTurns {
     private Runnable takeNext() {
         Map.Entry<Class<?>, Queue<Runnable>> first = waiting.pollFirstEntry();
         Runnable next = first.getValue().remove();
-        if (first.getValue().size() < MAX_WAITING) {
-            full.remove(first.getKey());
-        }
         if (!first.getValue().isEmpty()) {
             waiting.putLast(first.getKey(), first.getValue());
         }

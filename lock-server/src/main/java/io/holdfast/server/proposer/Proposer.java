@@ -244,9 +244,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         try {
             refusal = refusal();
             if (refusal == null && turns.isFull(pending.kind())) {
-                refusal = new NoAnswerException(
-                        Why.OVERLOADED,
-                        "queue full: " + AnswerTurns.MAX_WAITING + " answers to such requests wait; try again later");
+                refusal = tooManyAnswers();
             } else if (refusal == null && !inbox.offer(pending)) {
                 refusal = new NoAnswerException(
                         Why.OVERLOADED,
@@ -354,7 +352,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     /** Called with the lock held. */
     private InFlightEntry startEntry() {
         LeaseClock leases = Objects.requireNonNull(clock);
-        List<PendingOperation> batch = inbox.takeBatch();
+        List<PendingOperation> batch = withRoomForAnswers(inbox.takeBatch());
         long leaseTimeNanos = leases.peek();
         boolean isBarrier = !batch.isEmpty()
                 && batch.stream().allMatch(it -> it instanceof PendingOperation.Read<?> read && !read.needsEntry())
@@ -374,6 +372,27 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         isAppending = true;
         wasLastEntrySmall = batch.size() <= MAX_SMALL_ENTRY_COMMANDS;
         return next;
+    }
+
+    /**
+     * Refuses the operations whose kind has become full while they waited. The answers to a whole inbox of small
+     * commands could fill the heap (invariant I8).
+     */
+    private List<PendingOperation> withRoomForAnswers(List<PendingOperation> batch) {
+        List<PendingOperation> accepted = new ArrayList<>(batch.size());
+        List<PendingOperation> refused = new ArrayList<>();
+        batch.forEach(it -> (turns.isFull(it.kind()) ? refused : accepted).add(it));
+        if (!refused.isEmpty()) {
+            NoAnswerException full = tooManyAnswers();
+            answers.execute(() -> refused.forEach(it -> it.fail(full)));
+        }
+        return accepted;
+    }
+
+    private static NoAnswerException tooManyAnswers() {
+        return new NoAnswerException(
+                Why.OVERLOADED,
+                "queue full: " + AnswerTurns.MAX_WAITING + " answers to such requests wait; try again later");
     }
 
     /** {@return the time until the next entry; 0 if it is due. Called with the lock held} */
@@ -477,7 +496,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private Runnable inTurn(PendingOperation pending, Runnable delivery) {
         return pending.kind() == Command.OnKeyspace.class || Inbox.isRenewal(pending)
                 ? delivery
-                : () -> turns.deliver(pending.kind(), delivery);
+                : turns.add(pending.kind(), delivery);
     }
 
     /** Fails the operations of an entry or barrier, unless it has ended already. */

@@ -17,10 +17,11 @@ class AnswerTurnsTest {
     private void deliverLarge(int count) {
         turns.startSlice();
         for (int i = 0; i < count; i++) {
-            turns.deliver(List.class, () -> {
-                nanos += AnswerTurns.SLICE_NANOS;
-                delivered.add("large");
-            });
+            turns.add(List.class, () -> {
+                        nanos += AnswerTurns.SLICE_NANOS;
+                        delivered.add("large");
+                    })
+                    .run();
         }
     }
 
@@ -33,7 +34,7 @@ class AnswerTurnsTest {
     @Test
     void neither_another_kind_of_answer_nor_another_task_waits_for_all_large_answers() {
         deliverLarge(4);
-        turns.deliver(String.class, () -> delivered.add("small"));
+        turns.add(String.class, () -> delivered.add("small")).run();
         tasks.add(() -> delivered.add("task"));
 
         runTasks();

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
@@ -39,6 +40,7 @@ final class Bench implements EntryLog, Replica {
     final List<CompletableFuture<Boolean>> rounds = new ArrayList<>();
     final Proposer proposer;
     private final List<Planned> timers = new ArrayList<>();
+    Executor answers = Runnable::run;
     long wallTimeMillis = 1_797_638_400_000L;
     private long now = 5_000_000_000L;
     private long lastIndex;
@@ -49,7 +51,8 @@ final class Bench implements EntryLog, Replica {
     }
 
     Bench(ProposerConfig config) {
-        proposer = new Proposer(config, this, this, () -> now, () -> wallTimeMillis, 100, Runnable::run, this::plan);
+        proposer = new Proposer(
+                config, this, this, () -> now, () -> wallTimeMillis, 100, task -> answers.execute(task), this::plan);
     }
 
     /** A bench whose proposer is the leader and whose grace period has ended. */

@@ -15,6 +15,7 @@ import io.holdfast.server.proposer.NoAnswerException.Why;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -100,6 +101,28 @@ class ProposerTest {
         bench.pass(Duration.ofMillis(100));
         bench.confirm();
         assertThat(reads.getLast()).isDone();
+    }
+
+    @Test
+    void waiting_commands_are_refused_when_too_many_answers_of_their_kind_are_not_delivered() {
+        Bench roomy = new Bench(new ProposerConfig(TTL, TTL, Duration.ZERO, TTL, 1_024, 1 << 20, 65_536));
+        roomy.lead();
+        List<Runnable> stalled = new ArrayList<>();
+        roomy.answers = stalled::add;
+        var answers = Stream.generate(() -> roomy.submit(roomy.acquire("a", "A", TTL, NO_WAIT)))
+                .limit(3 * AnswerTurns.MAX_WAITING)
+                .toList();
+
+        roomy.settle();
+        for (int i = 0; i < 12; i++) {
+            roomy.commit();
+        }
+
+        assertThat(roomy.log.stream().mapToInt(it -> it.commands().size()).sum())
+                .isEqualTo(AnswerTurns.MAX_WAITING);
+        stalled.forEach(Runnable::run);
+        assertThat(Bench.failureOf(answers.getLast()).why()).isEqualTo(Why.OVERLOADED);
+        assertThat(roomy.submit(roomy.acquire("b", "B", TTL, NO_WAIT))).isNotDone();
     }
 
     @Test
