@@ -137,7 +137,10 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                 limit -> store.acquire(fromCaller.apply(acquire), limit).thenApply(toResponse));
     }
 
-    /** {@return the TTL of the owner's lease; zero for a session that this node does not know (yet)} */
+    /**
+     * {@return the TTL of the owner's lease} A follower may not know a new session yet. Its acquire must still count as
+     * one that can wait.
+     */
     private Duration ttl(LeaseOwner owner, long ttlMillis) {
         return switch (owner) {
             case LeaseOwner.OneShot one -> Duration.ofMillis(ttlMillis);
@@ -145,7 +148,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                 store.readStale(table -> table.session(one.session()))
                         .value()
                         .map(session -> Duration.ofNanos(session.ttlNanos()))
-                        .orElse(Duration.ZERO);
+                        .orElse(Duration.ofSeconds(1));
         };
     }
 

@@ -5,6 +5,7 @@ import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
@@ -305,6 +306,10 @@ public final class LeaderRouter {
     /** {@return whether the call is under way, so that {@code onEnd} will get its response, or null} */
     private <Q, A> boolean start(Call<Q, A> call, Consumer<@Nullable A> onEnd) {
         if (call.isOver()) {
+            // A call on a stream has no timer that would end it.
+            call.fail(Status.DEADLINE_EXCEEDED
+                    .withDescription("the time of the request ended while it waited at node " + nodeId)
+                    .asRuntimeException());
             return false;
         }
         try {

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.ServerCallHandler;
@@ -28,6 +30,9 @@ import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter.Operation;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.AcquireResponse;
+import io.holdfast.v1.CallAnswers;
+import io.holdfast.v1.CallServiceGrpc;
+import io.holdfast.v1.Calls;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GetLockResponse;
@@ -35,6 +40,8 @@ import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.ListNodeStatusesRequest;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.MemberStatus;
+import io.holdfast.v1.Owner;
+import io.holdfast.v1.RequestTag;
 import io.netty.channel.DefaultEventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
@@ -48,6 +55,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -195,6 +203,53 @@ class LeaderRouterTest {
             assertThat(response.get().hasGranted()).isTrue();
         }
         assertThat(leader.store.commandCount()).isEqualTo(calls);
+    }
+
+    @Test
+    void a_call_on_a_stream_is_answered_although_its_time_ends_in_the_backlog() {
+        leader.store.answerAfter(new CompletableFuture<>());
+        Calls.Builder calls = Calls.newBuilder();
+        for (int i = 1; i <= 2 * ForwardTurns.MAX_CALLS; i++) {
+            calls.addCallsBuilder()
+                    .setNumber(i)
+                    .setTimeoutMs(50)
+                    .setMethod(LockServiceGrpc.getAcquireMethod().getFullMethodName())
+                    .setRequest(Requests.acquire("lock-" + i, "A").build().toByteString());
+        }
+        AtomicInteger answers = new AtomicInteger();
+        var stream = follower.channel.newCall(CallServiceGrpc.getCarryCallsMethod(), CallOptions.DEFAULT);
+        stream.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(CallAnswers message) {
+                        answers.addAndGet(message.getAnswersCount());
+                    }
+                },
+                new Metadata());
+        stream.request(Integer.MAX_VALUE);
+
+        stream.sendMessage(calls.build());
+
+        await().atMost(Duration.ofSeconds(60)).until(answers::get, count -> count == calls.getCallsCount());
+        stream.cancel("the test ends", null);
+    }
+
+    @Test
+    void acquires_that_wait_with_a_session_unknown_to_the_follower_are_not_held_back() {
+        leader.store.answerAfter(new CompletableFuture<>());
+        int calls = 2 * ForwardTurns.MAX_CALLS;
+        AcquireRequest.Builder request = AcquireRequest.newBuilder()
+                .setName("a")
+                .setOwner(Owner.newBuilder().setSessionId(ByteString.copyFromUtf8("sixteen bytes ..")))
+                .setWaitMs(60_000);
+
+        for (int i = 1; i <= calls; i++) {
+            var unused = LockServiceGrpc.newFutureStub(follower.channel)
+                    .acquire(
+                            request.setTag(RequestTag.newBuilder().setNumber(i)).build());
+        }
+
+        await().atMost(Duration.ofSeconds(60)).until(leader.store::commandCount, count -> count == calls);
     }
 
     @Test
