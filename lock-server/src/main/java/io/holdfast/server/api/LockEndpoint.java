@@ -59,6 +59,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** Implements the gRPC service for locks. */
@@ -200,10 +201,12 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
         if (holds.isEmpty() || holds.getFirst().owner() instanceof LeaseOwner.OneShot) {
             return CompletableFuture.completedFuture(false);
         }
-        return router.readAfterWrite(() -> store.readStale(table -> holds.stream()
+        Supplier<Boolean> read = () -> store.readStale(table -> holds.stream()
                         .flatMap(hold -> table.origin(hold.name(), hold.token()).stream())
                         .anyMatch(origin -> origin.requests() > 1))
-                .value());
+                .value();
+        // The thread of the read also makes the response. That of a set can be large, and must not delay renewals.
+        return holds.size() == 1 ? router.readAfterWrite(read) : router.readHere(read);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import io.holdfast.statemachine.codec.EntryCodec;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -25,13 +26,26 @@ sealed interface PendingOperation {
      * A command.
      *
      * @param command the command
-     * @param bytes its size in a log entry
+     * @param bytes see {@link #bytesOf}
      * @param block how long an acquire that is queued waits for the lock before it is answered
      * @param client stands for the sender of a keyspace command; the commands of one sender keep their order
      * @param answer receives the outcome
      */
     record Write(Command command, int bytes, Duration block, Object client, CompletableFuture<Answer<Outcome>> answer)
             implements PendingOperation {
+        private static final int BYTES_PER_LOCK_OF_SET = 48;
+
+        /** {@return the size of a command in a log entry, and more for each lock of a set, whose objects are larger} */
+        static int bytesOf(Command command) {
+            int locks = switch (command.plain()) {
+                case Command.AcquireAll it -> it.locks().size();
+                case Command.ReleaseAll it -> it.names().size();
+                case Command.GiveUpAll it -> it.names().size();
+                default -> 0;
+            };
+            return EntryCodec.sizeOf(command) + locks * BYTES_PER_LOCK_OF_SET;
+        }
+
         @Override
         public Class<?> kind() {
             return command.plain().getClass();

@@ -10,7 +10,6 @@ import io.holdfast.server.proposer.EntryLog.Fate;
 import io.holdfast.server.proposer.NoAnswerException.Why;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
-import io.holdfast.statemachine.codec.EntryCodec;
 import io.holdfast.statemachine.ratis.ReplicaListener;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -151,7 +150,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         this.lastProposalId = firstProposalId;
         this.answers = answers;
         this.turns = new AnswerTurns(answers, nanoTime);
-        this.waiting = new WaitingAcquires(timer, Runtime.getRuntime().maxMemory() / 8);
+        this.waiting = new WaitingAcquires(timer, turns, Runtime.getRuntime().maxMemory() / 8);
         this.inbox = new Inbox(config);
         this.thread = new Thread(this::run, "holdfast-proposer");
     }
@@ -232,7 +231,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                     new Outcome.FeatureLevelTooLow(needed, now.value), now.appliedIndex, now.leaseTimeNanos));
         }
         PendingOperation.Write write = new PendingOperation.Write(
-                command, EntryCodec.sizeOf(command), block, client, new CompletableFuture<>());
+                command, PendingOperation.Write.bytesOf(command), block, client, new CompletableFuture<>());
         enqueue(write);
         return write.answer();
     }

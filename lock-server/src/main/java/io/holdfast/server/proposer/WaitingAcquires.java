@@ -35,6 +35,7 @@ final class WaitingAcquires {
     }
 
     private final RequestTimer timer;
+    private final AnswerTurns turns;
 
     private final long maxBytes;
 
@@ -48,7 +49,8 @@ final class WaitingAcquires {
      * @param maxBytes above this size, the oldest requests are answered early. The limit for calls does not cover them,
      *     because they stay here after their callers have left
      */
-    WaitingAcquires(RequestTimer timer, long maxBytes) {
+    WaitingAcquires(RequestTimer timer, AnswerTurns turns, long maxBytes) {
+        this.turns = turns;
         this.maxBytes = maxBytes;
         this.timer = timer;
     }
@@ -141,7 +143,12 @@ final class WaitingAcquires {
                 }
                 forget(it);
                 Answer<Outcome> answer = new Answer<>(standing, table.appliedIndex(), table.clockNanos());
-                deliveries.add(() -> it.answer.complete(answer));
+                Runnable delivery = () -> it.answer.complete(answer);
+                // The answer for a set can be large, so it counts and takes turns like one that did not wait.
+                deliveries.add(
+                        standing instanceof Outcome.GrantedAll
+                                ? turns.add(Command.AcquireAll.class, delivery)
+                                : delivery);
                 return true;
             });
             if (here.isEmpty()) {
@@ -175,7 +182,7 @@ final class WaitingAcquires {
             if (here == null || due == null) {
                 return;
             }
-            here.removeIf(it -> it.answer == answer);
+            here.remove(due);
             bytes -= due.bytes;
             if (here.isEmpty()) {
                 acquires.remove(key);

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -123,6 +124,51 @@ class ProposerTest {
         stalled.forEach(Runnable::run);
         assertThat(Bench.failureOf(answers.getLast()).why()).isEqualTo(Why.OVERLOADED);
         assertThat(roomy.submit(roomy.acquire("b", "B", TTL, NO_WAIT))).isNotDone();
+    }
+
+    @Test
+    void sets_with_short_names_fill_the_queue_by_their_locks() {
+        Bench roomy = roomyBench();
+        Command set = roomy.acquireAll(
+                "A",
+                TTL,
+                NO_WAIT,
+                IntStream.range(0, 128).mapToObj(i -> "n" + i).toArray(String[]::new));
+
+        long accepted = Stream.generate(() -> roomy.submit(set))
+                .limit(10_000)
+                .filter(it -> !it.isDone())
+                .count();
+
+        assertThat(accepted).isBetween(1_000L, 3_000L);
+    }
+
+    @Test
+    void the_answers_to_sets_that_have_waited_count_until_they_are_delivered() {
+        Bench roomy = roomyBench();
+        roomy.hold("a", "A", TTL);
+        Command set = roomy.acquireAll("B", TTL, LONG, "a", "b");
+        for (int i = 0; i < AnswerTurns.MAX_WAITING; i++) {
+            var unused = roomy.proposer.acquire(set, LONG);
+        }
+        roomy.settle();
+        roomy.commit();
+        roomy.answers = stalled -> {};
+        roomy.send(roomy.release("a", "A"));
+        roomy.pass(Duration.ofMillis(100));
+
+        roomy.commit();
+
+        assertThat(Bench.failureOf(roomy.submit(set)).why()).isEqualTo(Why.OVERLOADED);
+    }
+
+    private static Bench roomyBench() {
+        Bench roomy = new Bench(new ProposerConfig(TTL, TTL, Duration.ZERO, TTL, 8_192, 4 << 20, 65_536));
+        roomy.lead();
+        roomy.send(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        roomy.settle();
+        roomy.commit();
+        return roomy;
     }
 
     @Test

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 class WaitingAcquiresTest {
     @Test
     void above_the_limit_of_bytes_the_oldest_requests_are_answered_early() {
-        WaitingAcquires waiting = new WaitingAcquires((delay, action) -> () -> {}, 1 << 20);
+        WaitingAcquires waiting =
+                new WaitingAcquires((delay, action) -> () -> {}, new AnswerTurns(Runnable::run, () -> 0), 1 << 20);
         Answer<Outcome> queued = new Answer<>(new Outcome.Queued(Optional.empty()), 1, 0);
         List<CompletableFuture<Answer<Outcome>>> answers = new ArrayList<>();
         List<Runnable> deliveries = new ArrayList<>();

@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** Does for queued acquires what the leader does on the thread that applies entries. For tests in other packages. */
 public final class WaitingCallers {
-    private final WaitingAcquires waiting = new WaitingAcquires((delay, action) -> () -> {}, 32 << 20);
+    private final WaitingAcquires waiting =
+            new WaitingAcquires((delay, action) -> () -> {}, new AnswerTurns(Runnable::run, () -> 0), 32 << 20);
 
     /** Adds the acquires that an entry has queued, and answers those that it has decided. */
     public void onApplied(List<Command> commands, Applied applied, LockTable table) {
