@@ -48,6 +48,7 @@ class ReplicaIT {
                     cluster.nodes().stream()
                             .map(node -> Background.run(() -> node.wire()
                                     .statusWithDigest(Duration.ofSeconds(20))
+                                    .filter(status -> !status.getDigest().isEmpty())
                                     .map(status -> digests.computeIfAbsent(
                                                     status.getAppliedIndex(), index -> new ConcurrentHashMap<>())
                                             .put(node.id(), status.getDigest()))))
