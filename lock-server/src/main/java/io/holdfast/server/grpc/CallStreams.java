@@ -170,9 +170,11 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
             return isOver;
         }
 
-        private synchronized void endMessage() {
-            isStarting = false;
-            isReading = false;
+        private void endMessage() {
+            synchronized (this) {
+                isStarting = false;
+                isReading = false;
+            }
             proceed();
         }
 
@@ -216,9 +218,11 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
             }
         }
 
-        private synchronized void sendAll() {
-            isSendPlanned = false;
-            flush();
+        private void sendAll() {
+            synchronized (this) {
+                isSendPlanned = false;
+                flush();
+            }
             proceed();
         }
 
@@ -249,9 +253,17 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
          * Reads the next message if there are not too many calls and the client reads its answers, or ends the stream
          * if there is nothing left to do.
          */
-        private synchronized void proceed() {
+        private void proceed() {
+            // Without the lock: gRPC can deliver the message at once, and a call holds its own lock while it answers.
+            if (endOrStartReading()) {
+                client.request(1);
+            }
+        }
+
+        /** {@return whether the next message must be requested} */
+        private synchronized boolean endOrStartReading() {
             if (isOver || client.isCancelled()) {
-                return;
+                return false;
             }
             if (isClientDone) {
                 if (!isStarting && calls.isEmpty() && answers.isEmpty()) {
@@ -260,8 +272,9 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
                 }
             } else if (!isReading && calls.size() < maxCalls && client.isReady()) {
                 isReading = true;
-                client.request(1);
+                return true;
             }
+            return false;
         }
 
         @Override
