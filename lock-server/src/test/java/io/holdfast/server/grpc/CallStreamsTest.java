@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
@@ -19,6 +20,8 @@ import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.Calls;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.LockServiceGrpc;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -179,5 +182,60 @@ class CallStreamsTest {
                 .succeedsWithin(java.time.Duration.ofSeconds(10))
                 .extracting(Status::getCode)
                 .isEqualTo(Status.Code.INVALID_ARGUMENT);
+    }
+
+    /** gRPC delivers a message that has already arrived during the request for it. */
+    @Test
+    void a_stream_holds_no_lock_while_it_requests_the_next_message() {
+        List<Boolean> heldLock = new ArrayList<>();
+        List<StreamObserver<Calls>> opened = new ArrayList<>();
+        var connection = new ServerCallStreamObserver<CallAnswers>() {
+            @Override
+            public void request(int count) {
+                opened.forEach(stream -> heldLock.add(Thread.holdsLock(stream)));
+            }
+
+            @Override
+            public boolean isReady() {
+                return true;
+            }
+
+            @Override
+            public boolean isCancelled() {
+                return false;
+            }
+
+            @Override
+            public void setOnCancelHandler(Runnable handler) {}
+
+            @Override
+            public void setOnReadyHandler(Runnable handler) {}
+
+            @Override
+            public void setCompression(String name) {}
+
+            @Override
+            public void setMessageCompression(boolean isOn) {}
+
+            @Override
+            public void disableAutoInboundFlowControl() {}
+
+            @Override
+            public void disableAutoRequest() {}
+
+            @Override
+            public void onNext(CallAnswers answers) {}
+
+            @Override
+            public void onError(Throwable failure) {}
+
+            @Override
+            public void onCompleted() {}
+        };
+        opened.add(new CallStreams(List.of(), 10, Runnable::run).carryCalls(connection));
+
+        opened.getFirst().onNext(Calls.newBuilder().addCancelled(1).build());
+
+        assertThat(heldLock).containsExactly(false);
     }
 }
