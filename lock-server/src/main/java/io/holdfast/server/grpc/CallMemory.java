@@ -246,7 +246,7 @@ final class CallMemory implements ServerInterceptor {
 
     private static long itemsOf(Message message) {
         if (message instanceof Calls calls) {
-            return calls.getCallsCount() + calls.getCancelledCount(); // the most frequent one needs no reflection
+            return (long) calls.getCallsCount() + calls.getCancelledCount(); // too frequent for reflection
         }
         long items = 0;
         for (Object value : message.getAllFields().values()) {
