@@ -128,7 +128,7 @@ class GrpcDoorTest {
                         .setTag(Requests.number(1))
                         .setWaitMs(-1)));
         assertThat(TestDoor.infoOf(unknown).getReason()).isEqualTo("NO_SUCH_SESSION");
-        assertThat(door.store.lastBlock()).isEqualTo(Duration.ZERO);
+        assertThat(door.store.lastBlock()).isEqualTo(Duration.ofSeconds(1).dividedBy(3));
     }
 
     @Test
