@@ -69,6 +69,15 @@ class SimulationTest {
         assertThat(SimulationRun.repeat("42")).isEmpty();
     }
 
+    @Test
+    void a_client_that_wakes_after_its_deadline_gives_up_although_a_renewal_was_answered() {
+        Result result =
+                Simulation.run(SimulationPlan.named("723867873/1/2/6431").orElseThrow(), false);
+
+        assertThat(result.violations()).isEmpty();
+        assertThat(FailureReport.of(result)).anyMatch(line -> line.contains("its deadline has passed"));
+    }
+
     @ParameterizedTest
     @EnumSource
     @Tag("slow")

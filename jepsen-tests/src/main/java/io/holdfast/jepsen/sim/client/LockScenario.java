@@ -116,7 +116,7 @@ final class LockScenario {
         SimulatedLease lease = new SimulatedLease(client, granted, renewal, holds, client::next);
         long work = client.random.between(0, client.random.oneIn(3) ? 3 * ttlNanos : ttlNanos / 4);
         client.host.after(work, () -> {
-            if (lease.isValid()) {
+            if (lease.keepIfValid()) {
                 finish(lease, holds.getFirst());
             }
         });

@@ -67,7 +67,7 @@ final class SessionScenario {
     }
 
     private void acquireNext(SimulatedLease lease) {
-        if (!lease.isValid()) {
+        if (!lease.keepIfValid()) {
             return;
         }
         WantedLock wanted = client.random.anyOf(client.behavior.locks());
@@ -88,7 +88,7 @@ final class SessionScenario {
                                 owner, request.name(), tag, ttlNanos, wait, client.name(), request.terms(), false, ""),
                         new Command.GiveUp(owner, request.name(), tag),
                         (token, its) -> {
-                            if (lease.isValid()) {
+                            if (lease.keepIfValid()) {
                                 lease.holds.add(new SimulatedLease.Hold(wanted.lock(), wanted.mode(), token));
                             }
                             acquireLater(lease);
@@ -105,7 +105,7 @@ final class SessionScenario {
     }
 
     private void finish(SimulatedLease lease) {
-        if (!lease.isValid()) {
+        if (!lease.keepIfValid()) {
             return;
         }
         if (client.random.oneIn(4)) {

@@ -56,9 +56,15 @@ final class SimulatedLease implements RenewalSender.Subject, LeaseRenewal.Callba
         new LeaseRenewal(watchdog, this, lease, this).checkSoon();
     }
 
-    /** {@return whether the client may rely on it} */
-    boolean isValid() {
-        return !isOver && lease.isValid();
+    /**
+     * {@return whether the client may rely on it} If not, the client gives it up, as a program does. Otherwise a late
+     * answer could make the lease valid again, and nobody would end its renewals.
+     */
+    boolean keepIfValid() {
+        if (!isOver && !lease.isValid()) {
+            lost(Loss.NOT_RENEWED, "its deadline has passed");
+        }
+        return !isOver;
     }
 
     /** Stops renewals, because the locks will be released. */
