@@ -3,6 +3,7 @@ package io.holdfast.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.holdfast.client.HoldfastClient;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.testing.RealHoldfast;
 import java.io.IOException;
@@ -189,6 +190,36 @@ final class LockModelIT {
         confirmed.addAll(List.of("--grace", "0s", "-o", "json"));
         assertThat(holdfast(confirmed.toArray(String[]::new)).out()).contains("\"state\":\"REVOKED\"");
         assertThat(holdfast(confirmed.toArray(String[]::new)).code()).isEqualTo(1);
+    }
+
+    @Test
+    void an_origin_is_called_closed_only_after_its_connection_has_ended() throws Exception {
+        String origin;
+        try (HoldfastClient holder = HoldfastClient.connect(endpoint())) {
+            assertThat(holder.tryLock("origin", Duration.ofMinutes(5))).isNotNull();
+            origin = group("from (\\S+) over grpc", holdfast("get", "origin").out());
+            await().atMost(Duration.ofSeconds(30))
+                    .untilAsserted(() -> assertThat(holdfast("why", "origin").out())
+                            .contains("open connections")
+                            .doesNotContain("closed"));
+        }
+
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(holdfast("why", "origin").out())
+                        .contains("\nclosed, so another process can have this port now: " + origin));
+    }
+
+    @Test
+    void a_zookeeper_path_leads_to_the_name_of_its_lock() throws Exception {
+        assertThat(holdfast("why", "/path/1").err().strip()).endsWith("/path/1 is free");
+        assertThat(holdfast("acquire", "path/1", "--ttl", "5m").code()).isZero();
+
+        for (String command : List.of("why", "get")) {
+            CommandLineRun run = holdfast(command, "/path/1");
+            assertThat(run.code()).isEqualTo(1);
+            assertThat(run.err())
+                    .contains("/path/1 is free; the lock of this ZooKeeper path is path/1, which is in use");
+        }
     }
 
     @Test

@@ -182,7 +182,8 @@ public final class CertsCommand implements Callable<ExitCode> {
                   certificate: %s.pem
                   key: %s.key
                   ca: ca.pem
-                  client-ca: ca.pem
+                  client-ca: ca.pem        # optional: clients must show a certificate
+                  # principals: all-ports  # it also names their principal at the Redis, etcd and ZooKeeper ports
                   raft: required""", node, node, node));
         }
         names.stream()

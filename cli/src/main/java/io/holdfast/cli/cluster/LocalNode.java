@@ -2,6 +2,7 @@ package io.holdfast.cli.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.process.Executables;
 import io.holdfast.cli.process.JavaProcess;
 import io.holdfast.door.FrontDoor;
@@ -190,7 +191,8 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
                 .toList();
         Map<String, Integer> ports = otherPorts();
         Doors.ALL.forEach(door -> ports.put(door.name(), clientPort + door.portOffset()));
-        StringBuilder text = new StringBuilder(ConfigText.of("local", id, Path.of("data"), members) + "bind:\n");
+        StringBuilder text =
+                new StringBuilder(ConfigText.of(ClientOptions.LOCAL_CLUSTER, id, Path.of("data"), members) + "bind:\n");
         ports.forEach((name, port) -> text.append("  " + bindLine(name, port)));
         return text + (isSecure ? LocalCredentials.configuration(id) : "");
     }

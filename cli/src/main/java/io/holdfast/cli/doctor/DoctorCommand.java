@@ -2,7 +2,6 @@ package io.holdfast.cli.doctor;
 
 import io.holdfast.cli.doctor.Finding.State;
 import io.holdfast.cli.options.ClientCommand;
-import io.holdfast.cli.options.ClientOptions;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.client.ClusterStatus;
@@ -53,7 +52,7 @@ public final class DoctorCommand extends ClientCommand {
         List<Finding> findings = new ArrayList<>(new ClusterDoctor(
                         client,
                         cluster().repeated(),
-                        cluster().isLocal() || ClientOptions.isStartedByUp(status),
+                        cluster().isStartedByUp(status),
                         cluster().certificateExpires())
                 .check(status));
         cluster().authorityFile().flatMap(AuthorityCheck::check).ifPresent(findings::add);

@@ -2,13 +2,11 @@ package io.holdfast.cli.inspect;
 
 import io.holdfast.cli.options.ClientCommand;
 import io.holdfast.cli.options.NameConverter;
-import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.LockJson;
 import io.holdfast.cli.output.LockText;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockInfo;
-import io.holdfast.protocol.InvisibleCharacters;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -36,12 +34,17 @@ public final class GetCommand extends ClientCommand {
     @Override
     protected ExitCode run(HoldfastClient client) throws InterruptedException {
         name = NameConverter.existing(client, name);
-        Optional<LockInfo> found = stale.read(() -> client.stale().get(name), () -> client.get(name, false));
+        Optional<LockInfo> found = read(client, name);
         if (!isJson()) {
             stale.printNote();
         }
-        LockInfo lock =
-                found.orElseThrow(() -> CommandFailure.no("FREE", InvisibleCharacters.showName(name) + " is free"));
-        return print(stale.addTo(LockJson.lock(lock)), LockText.details(lock));
+        if (found.isEmpty()) {
+            throw FreeLock.failure(name, other -> read(client, other).isPresent());
+        }
+        return print(stale.addTo(LockJson.lock(found.get())), LockText.details(found.get()));
+    }
+
+    private Optional<LockInfo> read(HoldfastClient client, String lock) throws InterruptedException {
+        return stale.read(() -> client.stale().get(lock), () -> client.get(lock, false));
     }
 }

@@ -13,9 +13,11 @@ import io.holdfast.client.Clients;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LockInfo;
+import io.holdfast.client.Origin;
 import io.holdfast.client.Owner;
 import io.holdfast.client.Wait;
 import io.holdfast.protocol.InvisibleCharacters;
+import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -47,9 +49,11 @@ public final class WhyCommand extends ClientCommand {
         name = NameConverter.existing(client, name);
         Optional<Owner> waiting = owner.owner();
         if (waiting.isEmpty()) {
-            LockInfo lock = client.get(name, false)
-                    .orElseThrow(() -> CommandFailure.no("FREE", InvisibleCharacters.showName(name) + " is free"));
-            return printWithClients(client, LockJson.lock(lock), LockText.details(lock));
+            LockInfo lock = client.get(name, false).orElse(null);
+            if (lock == null) {
+                throw FreeLock.failure(name, other -> client.get(other, false).isPresent());
+            }
+            return printWithClients(client, lock, LockJson.lock(lock), LockText.details(lock));
         }
         Wait wait = client.inspect()
                 .why(name, waiting.get())
@@ -57,12 +61,13 @@ public final class WhyCommand extends ClientCommand {
                         "NOT_WAITING",
                         LockText.ownerId(waiting.get()) + " does not wait for " + InvisibleCharacters.showName(name)
                                 + "; 'holdfast get' shows who holds it"));
-        return printWithClients(client, json(wait), text(wait));
+        return printWithClients(client, wait.lock(), json(wait), text(wait));
     }
 
     /** Adds the present connections of holders and waiters, and a deadlock. The rest is of use also without them. */
-    private ExitCode printWithClients(HoldfastClient client, JsonObject json, String lock) throws InterruptedException {
-        StringBuilder text = new StringBuilder(lock);
+    private ExitCode printWithClients(HoldfastClient client, LockInfo lock, JsonObject json, String details)
+            throws InterruptedException {
+        StringBuilder text = new StringBuilder(details);
         try {
             WaitCycle.through(name, client.inspect().waits()).ifPresent(cycle -> {
                 json.put("deadlock", cycle.json());
@@ -81,6 +86,7 @@ public final class WhyCommand extends ClientCommand {
                 text.append("\n\nopen connections of these clients:\n")
                         .append(LockText.connections(open.connections()));
             }
+            text.append(closedOrigins(lock, open));
             if (!isJson()) {
                 ClientsCommand.noteWhatIsMissing(open, "'holdfast clients --lock NAME --all' shows all");
             }
@@ -88,6 +94,24 @@ public final class WhyCommand extends ClientCommand {
             explain("the open connections are not known: " + ClientsCommand.reason(e));
         }
         return print(json, text.toString());
+    }
+
+    /** Warns of addresses that no longer lead to the holder. A partial list does not show which those are. */
+    private static String closedOrigins(LockInfo lock, Clients open) {
+        if (!open.gaps().isEmpty() || open.connections().size() == MOST_CLIENTS) {
+            return "";
+        }
+        List<String> closed = lock.holders().stream()
+                .flatMap(holder -> holder.origin().stream())
+                .map(Origin::address)
+                .filter(address -> open.connections().stream()
+                        .noneMatch(it -> it.origin().address().equals(address)))
+                .distinct()
+                .map(InvisibleCharacters::escape)
+                .toList();
+        return closed.isEmpty()
+                ? ""
+                : "\n\nclosed, so another process can have this port now: " + String.join(", ", closed);
     }
 
     private static String text(Wait wait) {

@@ -30,6 +30,9 @@ import picocli.CommandLine.Option;
 
 /** The connection options of every command that talks to a cluster. */
 public final class ClientOptions {
+    /** The name of the cluster that 'holdfast up' starts. */
+    public static final String LOCAL_CLUSTER = "local";
+
     @Option(
             names = "--endpoints",
             paramLabel = "HOST:PORT,…",
@@ -231,7 +234,14 @@ public final class ClientOptions {
     }
 
     /** {@return whether these are the nodes that 'holdfast up' has started, however they were named} */
-    public static boolean isStartedByUp(ClusterStatus status) {
+    public boolean isStartedByUp(ClusterStatus status) {
+        // Another cluster can use the same ports. The name is empty if no node answers.
+        if (!status.cluster().isEmpty() && !status.cluster().equals(LOCAL_CLUSTER)) {
+            return false;
+        }
+        if (isLocal()) {
+            return true;
+        }
         if (!Files.isReadable(localEndpoints())) {
             return false;
         }

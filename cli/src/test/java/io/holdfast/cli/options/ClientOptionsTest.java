@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.cli.output.CommandFailure;
+import io.holdfast.client.ClusterStatus;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ClientOptionsTest {
@@ -28,6 +30,14 @@ class ClientOptionsTest {
         assertThatThrownBy(() -> ClientOptions.requireValue("tls-ca", "", "NO_SUCH_VARIABLE", false))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageStartingWith("--tls-ca is empty, and a node is on another machine: ");
+    }
+
+    @Test
+    void a_cluster_with_another_name_was_not_started_by_up_although_it_has_the_default_addresses() {
+        ClientOptions defaults = new ClientOptions();
+
+        assertThat(defaults.isStartedByUp(new ClusterStatus("prod", Optional.empty(), 0, List.of())))
+                .isFalse();
     }
 
     @Test
