@@ -375,7 +375,7 @@ class ProductionSetupIT {
     void an_administrator_creates_principals_and_changes_their_permissions() throws IOException {
         String output = setup.run(
                 ADMIN,
-                script(Recipes.PRINCIPALS).replace("create shop", "create store")
+                script(Recipes.PRINCIPALS).replace("shop", "store")
                         + "holdfast auth allow store acquire=app/ --allow read=a/,b/");
 
         assertThat(output)
