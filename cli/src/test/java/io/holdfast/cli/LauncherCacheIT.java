@@ -24,7 +24,7 @@ class LauncherCacheIT {
             #!/bin/sh
             case $1 in -XX:AOTMode=record) [ -z "$FAILS" ] || exit 1 ;; esac
             case $1 in -XX:AOTMode=create) echo "$@ $JAVA_TOOL_OPTIONS" >"${2#*=}" ;; esac
-            echo "$@"
+            echo "$@ arenas=$MALLOC_ARENA_MAX"
             """;
     private static final String USES_CACHE = "-XX:AOTCache=";
 
@@ -46,6 +46,14 @@ class LauncherCacheIT {
         assertThat(write("holdfast", launcher).toFile().setExecutable(true)).isTrue();
         run("holdfast", "up", Map.of("HOLDFAST_WAIT_FOR_ARCHIVES", "true"));
         assertThat(run("holdfast", "server", Map.of())).contains(USES_CACHE);
+    }
+
+    @Test
+    void a_node_gets_two_arenas_of_malloc_unless_the_user_has_chosen_a_number() throws Exception {
+        assertThat(run("holdfast", "server", Map.of())).contains("arenas=2");
+        assertThat(run("holdfast", "up", Map.of("HOLDFAST_WAIT_FOR_ARCHIVES", "true")))
+                .contains("arenas=2");
+        assertThat(run("holdfast", "server", Map.of("MALLOC_ARENA_MAX", "8"))).contains("arenas=8");
     }
 
     @Test
