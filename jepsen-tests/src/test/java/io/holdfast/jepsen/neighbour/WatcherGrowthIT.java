@@ -19,11 +19,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Sends the same events to the watchers of one port, at their limit and at a tenth of it (invariant I8). */
 @Tag("nightly")
+@Isolated // its thousands of virtual threads would stall the proxies of other tests
 class WatcherGrowthIT {
     /** As in the test of the lock table. Quadratic growth would give 10. */
     private static final double MAX_TIME_GROWTH = 4;
@@ -34,7 +36,8 @@ class WatcherGrowthIT {
     private static final long HEAP_MARGIN_KIB = 4 << 10;
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration SILENCE = Duration.ofSeconds(1);
+    private static final Duration SILENCE = Duration.ofSeconds(2);
+    private static final Duration PING_INTERVAL = Duration.ofSeconds(5);
 
     private record Figures(int watchers, long receivedBytes, long cpuMillis, long heapKib) {}
 
@@ -45,18 +48,19 @@ class WatcherGrowthIT {
         int limit = port.raised(Factor.WATCHERS) * (port == ClientPort.GRPC || port == ClientPort.ETCD ? 1 : 9);
         try (RealCluster cluster =
                 RealCluster.start(folder, 1, JavaCommand.likeThisJvm(), RealCluster.WITH_HTTP_PORT)) {
-            var unused = measure(port, cluster.leader(), "warm", limit / 10);
-            Figures tenth = measure(port, cluster.leader(), "some", limit / 10);
-            Figures full = measure(port, cluster.leader(), "most", limit);
+            var unused = measure(port, cluster.leader(), "warm", limit / 10, limit / 10);
+            Figures tenth = measure(port, cluster.leader(), "some", limit / 10, limit / 10);
+            Figures full = measure(port, cluster.leader(), "most", limit, 9 * tenth.receivedBytes);
             System.out.println(port + ": " + tenth + ", " + full);
 
-            assertThat(full.receivedBytes).isGreaterThan(9 * tenth.receivedBytes);
             assertThat((double) full.cpuMillis).isLessThan(MAX_TIME_GROWTH * 10 * tenth.cpuMillis);
             assertThat((double) full.heapKib).isLessThan(MAX_HEAP_GROWTH * 10 * tenth.heapKib + HEAP_MARGIN_KIB);
         }
     }
 
-    private static Figures measure(ClientPort port, NodeProcess node, String prefix, int watchers) throws Exception {
+    /** Fails unless the watchers get more than {@code leastBytes}. */
+    private static Figures measure(ClientPort port, NodeProcess node, String prefix, int watchers, long leastBytes)
+            throws Exception {
         try (DriverContext context = new DriverContext(port.address(node), prefix, Factor::small, TIMEOUT);
                 var virtual = Executors.newVirtualThreadPerTaskExecutor()) {
             PortDriver driver = port.driver(context);
@@ -71,7 +75,7 @@ class WatcherGrowthIT {
             long heap = heapKib(node) - heapBefore;
             long cpuBefore = cpuMillis(node);
             context.run(owner, release);
-            await().atMost(TIMEOUT).until(() -> context.traffic().bytes().sum() > bytesBefore + watchers);
+            await().atMost(TIMEOUT).until(() -> context.traffic().bytes().sum() > bytesBefore + leastBytes);
             long received = awaitSilence(context) - bytesBefore;
             return new Figures(watchers, received, cpuMillis(node) - cpuBefore, heap);
         }
@@ -80,10 +84,12 @@ class WatcherGrowthIT {
     private static List<PipelinedLine> startWatchers(ClientPort port, PortDriver driver, int count) throws IOException {
         List<PipelinedLine> lines = new ArrayList<>();
         int perLine = driver.perLine(Factor.WATCHERS);
+        long pingedNanos = System.nanoTime();
         for (int first = 0; first < count; first += perLine) {
             lines.add(driver.open());
             lines.getLast().send(driver.listeners(Factor.WATCHERS, first, Math.min(perLine, count - first)));
-            if (port == ClientPort.ZOOKEEPER && lines.size() % 900 == 0) {
+            if (port == ClientPort.ZOOKEEPER && System.nanoTime() - pingedNanos > PING_INTERVAL.toNanos()) {
+                pingedNanos = System.nanoTime();
                 for (PipelinedLine line : lines) {
                     line.send(List.of(KeeperLine.PING)); // otherwise the first sessions end before the last begin
                 }
