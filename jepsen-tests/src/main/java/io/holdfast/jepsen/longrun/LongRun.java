@@ -70,7 +70,9 @@ public final class LongRun implements AutoCloseable {
     public LongRun(Path folder, JavaCommand java, Consumer<String> progress) {
         this.folder = folder;
         this.progress = progress;
-        cluster = RealCluster.start(folder, 3, java, SETTINGS);
+        // G1 enlarges the heap in steps, at any time. With the whole heap from the start, only a leak adds memory.
+        JavaCommand withWholeHeap = java.with("-Xms512m").with("-XX:+AlwaysPreTouch");
+        cluster = RealCluster.start(folder, 3, withWholeHeap, SETTINGS);
         cluster.keepFolder();
         operator = HoldfastClient.connect(cluster.endpoints().split(",", -1));
     }

@@ -7,7 +7,7 @@ import io.holdfast.jepsen.process.NodeUsage;
 public enum NodeResource {
     /** The live objects after a full collection. */
     HEAP("heap after collection, MiB", 8),
-    /** Includes the native memory of Netty and RocksDB. */
+    /** Includes the whole heap, and the native memory of the JVM, Netty and RocksDB. */
     RESIDENT_MEMORY("resident memory, MiB", 32),
     /** Includes sockets. */
     OPEN_FILES("open files", 16),
