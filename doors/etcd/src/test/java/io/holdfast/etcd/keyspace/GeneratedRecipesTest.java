@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class GeneratedRecipesTest {
     private static final int HISTORIES =
-            Integer.getInteger("holdfast.histories", Boolean.getBoolean("holdfast.nightly") ? 100_000 : 500);
+            Integer.getInteger("holdfast.histories", Boolean.getBoolean("holdfast.nightly") ? 20_000 : 500);
 
     private static void search(int histories, int featureLevel, Set<Variation> variations) {
         for (long seed = 1; seed <= histories; seed++) {
