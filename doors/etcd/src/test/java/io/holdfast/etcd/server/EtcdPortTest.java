@@ -428,7 +428,8 @@ class EtcdPortTest {
             putDirectly("other", "");
         }
         client.open("watch", watch("key", 0)).next();
-        grant(10); // the port has had its turn
+        grant(10); // the port has scheduled the first read of the watch
+        node.awaitTasks();
         node.reads.set(0);
 
         putDirectly("other", "");
