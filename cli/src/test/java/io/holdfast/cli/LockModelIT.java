@@ -206,7 +206,8 @@ final class LockModelIT {
 
         await().atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertThat(holdfast("why", "origin").out())
-                        .contains("\nclosed, so another process can have this port now: " + origin));
+                        .contains(
+                                "\nthese connections are closed, and other processes may use their ports: " + origin));
     }
 
     @Test

@@ -111,7 +111,8 @@ public final class WhyCommand extends ClientCommand {
                 .toList();
         return closed.isEmpty()
                 ? ""
-                : "\n\nclosed, so another process can have this port now: " + String.join(", ", closed);
+                : "\n\nthese connections are closed, and other processes may use their ports: "
+                        + String.join(", ", closed);
     }
 
     private static String text(Wait wait) {
