@@ -65,9 +65,9 @@ public final class RatisSnapshots implements StateMachineStorage {
         try {
             RaftServer.Division division = server.getDivision(groupId);
             long start = division.getRaftLog().getStartIndex();
-            return division.getInfo().isLeader()
-                    && Arrays.stream(division.getInfo().getFollowerNextIndices())
-                            .anyMatch(next -> next < start);
+            // Null at a follower, and also at a leader whose role is changing.
+            long @Nullable [] nextIndices = division.getInfo().getFollowerNextIndices();
+            return nextIndices != null && Arrays.stream(nextIndices).anyMatch(next -> next < start);
         } catch (IOException e) {
             LOG.debug("Raft is closed", e);
             return false;
