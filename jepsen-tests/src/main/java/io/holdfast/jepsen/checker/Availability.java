@@ -14,7 +14,7 @@ import java.util.List;
  * are served soon after it has started.
  */
 public final class Availability implements Checker {
-    /** An election takes one or two seconds. So does the start of a node, and more on a busy machine. */
+    /** An election takes one or two seconds, and more on a busy machine. */
     private static final Duration LONGEST = Duration.ofSeconds(15);
 
     @Override

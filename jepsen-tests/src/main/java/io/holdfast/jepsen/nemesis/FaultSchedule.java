@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.nemesis;
 
+import io.holdfast.jepsen.process.NodeStarts;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -20,7 +22,7 @@ public final class FaultSchedule {
     private final FaultTargets targets;
     private final long originNanos;
     private final Consumer<String> progress;
-    private final List<InjectedFault> ended = new ArrayList<>();
+    private final List<CompletableFuture<InjectedFault>> ended = new ArrayList<>();
 
     /** The nemeses whose faults are present. Each has one at a time, even if its repair takes long. */
     private final Set<String> present = new HashSet<>();
@@ -58,7 +60,7 @@ public final class FaultSchedule {
             TimeUnit.MILLISECONDS.sleep(Math.max(0, next.atMillis() - millisSince(began)));
             next.action().run();
         }
-        return List.copyOf(ended);
+        return ended.stream().map(CompletableFuture::join).toList();
     }
 
     private void start(FaultTiming timing, long began) throws InterruptedException {
@@ -82,13 +84,10 @@ public final class FaultSchedule {
             String effect = fault.end().get();
             present.remove(timing.nemesis());
             lastRepairNanos = System.nanoTime();
-            ended.add(new InjectedFault(
-                    timing.nemesis(),
-                    fault.what(),
-                    from,
-                    lastRepairNanos - originNanos,
-                    effect,
-                    List.copyOf(fault.violations())));
+            List<String> violations = List.copyOf(fault.violations());
+            ended.add(NodeStarts.endOf(targets.cluster().nodes(), FaultTargets.CATCH_UP)
+                    .thenApply(until -> new InjectedFault(
+                            timing.nemesis(), fault.what(), from, until - originNanos, effect, violations)));
             progress.accept("");
         }));
     }

@@ -9,7 +9,7 @@ import java.util.Objects;
  * @param nemesis the name of the nemesis
  * @param what a description for people
  * @param fromNanos when it began, in ns since the start of the history
- * @param untilNanos when it was repaired
+ * @param untilNanos when it was repaired, and the nodes that were starting then had opened their ports
  * @param effect what shows that it took effect; empty if nothing does
  * @param violations what the nemesis itself has seen the cluster do wrong
  */

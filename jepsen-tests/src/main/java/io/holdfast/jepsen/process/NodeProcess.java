@@ -156,6 +156,11 @@ public final class NodeProcess extends ManagedProcess {
         return isRunning() ? wire.status() : Optional.empty();
     }
 
+    /** {@return whether its process runs, but has not opened the port for clients yet} */
+    boolean isStarting() {
+        return isRunning() && !ListeningPort.accepts(listens().host(), listens().clientPort());
+    }
+
     /** {@return whether it follows or is a leader} */
     public boolean hasLeader() {
         return status().filter(it -> !it.getLeaderId().isEmpty()).isPresent();

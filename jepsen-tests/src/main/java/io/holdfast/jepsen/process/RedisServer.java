@@ -2,9 +2,6 @@ package io.holdfast.jepsen.process;
 
 import io.holdfast.jepsen.network.NetworkHost;
 import io.holdfast.statemachine.port.Ports;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +28,7 @@ public final class RedisServer extends ManagedProcess {
                 List.of(program.toString(), "--port", Integer.toString(port), "--bind", "127.0.0.1", "--save", ""),
                 folder,
                 folder.resolve("redis.log"));
-        Awaitility.await("Redis").atMost(Duration.ofSeconds(20)).until(this::accepts);
+        Awaitility.await("Redis").atMost(Duration.ofSeconds(20)).until(() -> ListeningPort.accepts("127.0.0.1", port));
     }
 
     /** {@return the program, if it is installed} */
@@ -42,13 +39,5 @@ public final class RedisServer extends ManagedProcess {
     /** {@return the address for clients} */
     public String address() {
         return "127.0.0.1:" + port;
-    }
-
-    private boolean accepts() {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            return socket.isConnected();
-        } catch (IOException e) {
-            return false; // not yet
-        }
     }
 }

@@ -6,13 +6,19 @@ import static org.awaitility.Awaitility.await;
 
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.Site;
+import io.holdfast.statemachine.port.Ports;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -96,9 +102,38 @@ class NodeProcessIT {
         }
     }
 
+    @Test
+    void a_start_lasts_until_the_node_listens() throws IOException {
+        int port = Ports.free();
+        try (NodeProcess node = node("exec sleep 600", port)) {
+            node.start();
+            CompletableFuture<Long> end = NodeStarts.endOf(List.of(node), Duration.ofHours(1));
+            assertThatThrownBy(() -> end.get(300, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+            try (ServerSocket unused = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
+                assertThat(end).succeedsWithin(Duration.ofSeconds(30));
+            }
+        }
+    }
+
+    @Test
+    void a_node_that_never_listens_is_awaited_for_a_limited_time() {
+        try (NodeProcess node = node("exec sleep 600", Ports.free())) {
+            node.start();
+            Duration longest = Duration.ofMillis(300);
+            long began = System.nanoTime();
+            CompletableFuture<Long> end = NodeStarts.endOf(List.of(node), longest);
+            assertThat(end).succeedsWithin(Duration.ofSeconds(30));
+            assertThat(end.join() - began).isGreaterThanOrEqualTo(longest.toNanos());
+        }
+    }
+
     private NodeProcess node(String script) {
+        return node(script, 1);
+    }
+
+    private NodeProcess node(String script, int clientPort) {
         return new NodeProcess(
-                Site.plain(new NodeAddress("n1", "127.0.0.1", 1, 2, Map.of())),
+                Site.plain(new NodeAddress("n1", "127.0.0.1", clientPort, 2, Map.of())),
                 Optional.empty(),
                 folder,
                 List.of("sh", "-c", script));
