@@ -220,6 +220,16 @@ public final class LockTable {
     }
 
     /**
+     * Asks the keyspace of a command, see {@link HostedKeyspace#canAcquire}. Changes nothing.
+     *
+     * @param command the command
+     * @return its answer; false for a command without a keyspace
+     */
+    public boolean canAcquire(Command command) {
+        return command instanceof Command.OnKeyspace on && keyspaceOf(on).canAcquire(on.command());
+    }
+
+    /**
      * Returns a keyspace.
      *
      * @param type its type, with which this table was created

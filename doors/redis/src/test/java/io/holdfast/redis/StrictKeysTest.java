@@ -173,6 +173,17 @@ class StrictKeysTest {
     }
 
     @Test
+    void attempts_to_acquire_are_told_from_commands_on_data() {
+        RedisTable redis = table(true);
+        Predicate<String> canAcquire = words -> redis.table.canAcquire(command(List.of(words.split(" ", -1))));
+
+        assertThat(List.of("set job me px 1 nx", "SETNX job me", "EVALSHA 00 1 job me", "HOLDFAST.LOCK job me PX 1"))
+                .allMatch(canAcquire);
+        assertThat(List.of("GET job", "SET job nx", "SUNION a b", "SETNX job " + "x".repeat(10_000)))
+                .noneMatch(canAcquire);
+    }
+
+    @Test
     void a_token_above_53_bits_passes_through_a_script_unchanged() {
         RedisTable redis = table(true);
         redis.table.apply(new Position(1L << 44, 0, 1), List.of()); // as after a restore

@@ -52,6 +52,17 @@ public interface HostedKeyspace {
         return false;
     }
 
+    /**
+     * Tells whether a command is one of those with which libraries acquire a lock. They do not wait behind all
+     * expensive commands of other kinds. Changes nothing, and takes little time.
+     *
+     * @param command the encoded command
+     * @return whether it is
+     */
+    default boolean canAcquire(Bytes command) {
+        return false;
+    }
+
     /** {@return the next lease time at which {@link #expireDue} has work, in ns; empty if nothing expires} */
     default OptionalLong nextDeadlineNanos() {
         return OptionalLong.empty();

@@ -174,10 +174,12 @@ final class Inbox {
      *
      * @param deferred the commands in the order of the entry
      * @param isFromHolder tells whether a command renews or releases a lock that exists
+     * @param canAcquire tells whether a keyspace command is one with which libraries acquire a lock
      * @return renewals of holds that do not exist, for which there is no room; the caller must refuse them
      */
-    List<PendingOperation> entryApplied(List<PendingOperation.Write> deferred, Predicate<Command> isFromHolder) {
-        onKeyspaces.entryApplied(deferred, isFromHolder);
+    List<PendingOperation> entryApplied(
+            List<PendingOperation.Write> deferred, Predicate<Command> isFromHolder, Predicate<Command> canAcquire) {
+        onKeyspaces.entryApplied(deferred, isFromHolder, canAcquire);
         // Without a backlog, the next entry takes all renewals anyway.
         if (renewals.size() <= config.maxEntryCommands() / 2 && renewals.bytes() <= config.maxEntryBytes() / 2) {
             unexaminedRenewals = Math.min(unexaminedRenewals, renewals.size());

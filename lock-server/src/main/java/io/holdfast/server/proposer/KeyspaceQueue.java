@@ -7,6 +7,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * another one by one command per turn. The commands of one client keep their order. Clients whose next command renews
  * or releases a lock have a line of their own, which gets most turns: a program can renew hundreds of locks on one
  * connection, and one command of another client can use the budget of an entry.
+ *
+ * <p>While commands use up that budget, a round of hundreds of clients takes seconds. Clients whose next command can
+ * acquire a lock then get a third line, which takes turns with the line of the others.
  */
 final class KeyspaceQueue implements OperationQueue {
     /** The fewest commands that an entry takes, however many were deferred before. */
@@ -43,11 +47,16 @@ final class KeyspaceQueue implements OperationQueue {
     }
 
     private final SequencedMap<Object, ClientCommands> holders = new LinkedHashMap<>();
+    private final SequencedMap<Object, ClientCommands> acquirers = new LinkedHashMap<>();
     private final SequencedMap<Object, ClientCommands> others = new LinkedHashMap<>();
+    private final List<SequencedMap<Object, ClientCommands>> lines = List.of(holders, acquirers, others);
     private int size;
     private long bytes;
     private int turnsLeftForHolders;
-    private boolean startsWithHolders;
+    private boolean isTurnOfAcquirers;
+
+    /** The number of entries with keyspace commands, modulo 4. */
+    private int round;
 
     /** The most commands for the next entry. Keeps commands out of the log that would only be deferred again. */
     private int window = Integer.MAX_VALUE;
@@ -74,33 +83,45 @@ final class KeyspaceQueue implements OperationQueue {
 
     /** {@return whether no other command of the same client waits} */
     boolean isOnlyOneOfItsClient(PendingOperation.Write write) {
-        return !holders.containsKey(write.client()) && !others.containsKey(write.client());
+        return !lineOf(write.client()).containsKey(write.client());
+    }
+
+    /** {@return the line in which a client waits, or which it would join} */
+    private SequencedMap<Object, ClientCommands> lineOf(Object client) {
+        if (holders.containsKey(client)) {
+            return holders;
+        }
+        return acquirers.containsKey(client) ? acquirers : others;
     }
 
     void add(PendingOperation.Write write) {
-        ClientCommands client = holders.get(write.client());
-        if (client == null) {
-            client = others.computeIfAbsent(write.client(), it -> new ClientCommands());
-        }
+        ClientCommands client = lineOf(write.client()).computeIfAbsent(write.client(), it -> new ClientCommands());
         client.commands.add(write);
         bytes += write.bytes();
         size++;
     }
 
-    /** Starts the next entry. The lines take turns at its first place, which is the only one that is sure to run. */
+    /**
+     * Starts the next entry. The lines take turns at its first place, which is the only one that is sure to run:
+     * acquirers, holders, others, and holders again.
+     */
     void startEntry() {
         // An entry without a keyspace command is no turn. Otherwise one line could get only such entries.
-        startsWithHolders ^= taken > 0;
-        turnsLeftForHolders = startsWithHolders ? TURNS_OF_HOLDERS : 0;
+        round = taken > 0 ? (round + 1) % 4 : round;
+        turnsLeftForHolders = round % 2 == 1 ? TURNS_OF_HOLDERS : 0;
+        isTurnOfAcquirers = round < 2;
         taken = 0;
     }
 
     private boolean isTurnOfHolders() {
-        return others.isEmpty() || (turnsLeftForHolders > 0 && !holders.isEmpty());
+        return (acquirers.isEmpty() && others.isEmpty()) || (turnsLeftForHolders > 0 && !holders.isEmpty());
     }
 
     private SequencedMap<Object, ClientCommands> line() {
-        return isTurnOfHolders() ? holders : others;
+        if (isTurnOfHolders()) {
+            return holders;
+        }
+        return others.isEmpty() || (isTurnOfAcquirers && !acquirers.isEmpty()) ? acquirers : others;
     }
 
     @Override
@@ -122,6 +143,7 @@ final class KeyspaceQueue implements OperationQueue {
             (isHolder && --client.fromHolder > 0 ? holders : others).putLast(first.getKey(), client);
         }
         turnsLeftForHolders = isHolder ? turnsLeftForHolders - 1 : TURNS_OF_HOLDERS;
+        isTurnOfAcquirers ^= !isHolder;
         size--;
         bytes -= write.bytes();
         taken++;
@@ -144,28 +166,30 @@ final class KeyspaceQueue implements OperationQueue {
      *
      * @param deferred the commands in the order of the entry
      * @param isFromHolder tells whether a command renews or releases a lock
+     * @param canAcquire tells whether a command is one with which libraries acquire a lock
      */
-    void entryApplied(List<PendingOperation.Write> deferred, Predicate<Command> isFromHolder) {
+    void entryApplied(
+            List<PendingOperation.Write> deferred, Predicate<Command> isFromHolder, Predicate<Command> canAcquire) {
         window =
                 Math.clamp(2L * (deferred.isEmpty() ? window : taken - deferred.size()), MIN_WINDOW, Integer.MAX_VALUE);
         for (PendingOperation.Write write : deferred.reversed()) {
-            ClientCommands client = holders.remove(write.client());
-            if (client == null) {
-                client = others.getOrDefault(write.client(), new ClientCommands());
-            }
+            ClientCommands client =
+                    Objects.requireNonNullElseGet(lineOf(write.client()).remove(write.client()), ClientCommands::new);
             client.commands.addFirst(write);
             client.isFirstExamined = false;
-            others.putFirst(write.client(), client);
+            // An acquirer keeps its place, because the commands before it can be expensive, too.
+            boolean isAcquirer = canAcquire.test(write.command()) && !isFromHolder.test(write.command());
+            (isAcquirer ? acquirers : others).putFirst(write.client(), client);
             size++;
             bytes += write.bytes();
         }
         // Without a backlog, the next entry takes all commands anyway.
         if (!deferred.isEmpty() || size > Math.min(Math.min(window, timedWindow), BACKLOG)) {
-            moveHoldersAhead(isFromHolder);
+            moveAhead(isFromHolder, deferred.isEmpty() ? command -> false : canAcquire);
         }
     }
 
-    private void moveHoldersAhead(Predicate<Command> isFromHolder) {
+    private void moveAhead(Predicate<Command> isFromHolder, Predicate<Command> canAcquire) {
         Iterator<Map.Entry<Object, ClientCommands>> line = others.entrySet().iterator();
         while (line.hasNext()) {
             Map.Entry<Object, ClientCommands> next = line.next();
@@ -179,6 +203,9 @@ final class KeyspaceQueue implements OperationQueue {
                 if (client.fromHolder > 0) {
                     holders.put(next.getKey(), client);
                     line.remove();
+                } else if (canAcquire.test(client.commands.element().command())) {
+                    acquirers.put(next.getKey(), client);
+                    line.remove();
                 }
             }
         }
@@ -186,10 +213,10 @@ final class KeyspaceQueue implements OperationQueue {
 
     @Override
     public void drainTo(List<PendingOperation> all) {
-        holders.values().forEach(client -> all.addAll(client.commands));
-        others.values().forEach(client -> all.addAll(client.commands));
-        holders.clear();
-        others.clear();
+        for (SequencedMap<Object, ClientCommands> line : lines) {
+            line.values().forEach(client -> all.addAll(client.commands));
+            line.clear();
+        }
         size = 0;
         bytes = 0;
     }

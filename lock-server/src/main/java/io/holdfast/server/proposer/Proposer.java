@@ -632,7 +632,9 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             if (inFlight != null && inFlight.proposalId == entry.proposalId()) {
                 applyStartNanos.ifPresent(start -> inbox.applyTook(nanoTime.getAsLong() - start));
                 refused = inbox.entryApplied(
-                        inFlight.isOverdue ? List.of() : deferred(inFlight.batch, applied), table::isFromHolder);
+                        inFlight.isOverdue ? List.of() : deferred(inFlight.batch, applied),
+                        table::isFromHolder,
+                        table::canAcquire);
             }
             own = takeInFlight(entry.proposalId());
         } finally {

@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,6 +31,7 @@ class InboxTest {
     private static final Command NOT_HELD = renewal("not-held");
     private static final Command OTHER = new Command.RaiseFeatureLevel(1);
     private static final Command ON_KEYSPACE = new Command.OnKeyspace("redis", new Bytes("x"));
+    private static final Command ACQUIRE = new Command.OnKeyspace("redis", new Bytes("acquire"));
     private static final List<Command> KINDS = List.of(HELD, NOT_HELD, OTHER, ON_KEYSPACE);
 
     private Inbox inbox = new Inbox(CONFIG);
@@ -46,7 +49,7 @@ class InboxTest {
     }
 
     private List<PendingOperation> entryApplied() {
-        return inbox.entryApplied(List.of(), HELD::equals);
+        return inbox.entryApplied(List.of(), HELD::equals, ACQUIRE::equals);
     }
 
     private List<Command> nextEntry() {
@@ -146,10 +149,52 @@ class InboxTest {
             int before = (int)
                     batch.stream().takeWhile(it -> it.command().equals(renewal)).count();
             renewals += before;
-            var unused = inbox.entryApplied(batch.stream().skip(before + 1L).toList(), renewal::equals);
+            var unused =
+                    inbox.entryApplied(batch.stream().skip(before + 1L).toList(), renewal::equals, ACQUIRE::equals);
         }
 
         assertThat(renewals).isGreaterThanOrEqualTo(30);
+    }
+
+    private void offerFrom(Object client, Command command) {
+        assertThat(inbox.offer(
+                        new PendingOperation.Write(command, 1, Duration.ZERO, client, new CompletableFuture<>())))
+                .isTrue();
+    }
+
+    /** {@return the client whose command has used the whole budget of the next entry} */
+    private Object runOneCommand(Predicate<Command> isFromHolder) {
+        List<PendingOperation.Write> batch = inbox.takeBatch().stream()
+                .map(PendingOperation.Write.class::cast)
+                .toList();
+        var unused = inbox.entryApplied(batch.subList(1, batch.size()), isFromHolder, ACQUIRE::equals);
+        return batch.getFirst().client();
+    }
+
+    @Test
+    void an_acquire_does_not_wait_for_a_round_of_expensive_commands() {
+        IntStream.range(0, 60).forEach(client -> offerFrom(client, ON_KEYSPACE));
+        offerFrom("locker", ACQUIRE);
+
+        assertThat(Stream.generate(() -> runOneCommand(HELD::equals)).limit(5)).contains("locker");
+    }
+
+    @Test
+    void expensive_commands_of_all_kinds_share_the_entries_and_acquirers_keep_their_order() {
+        Command renewal = new Command.OnKeyspace("redis", new Bytes("renew"));
+        for (int i = 0; i < 20; i++) {
+            offerFrom("other", ON_KEYSPACE);
+            offerFrom(i, ACQUIRE);
+            offerFrom("holder", renewal);
+        }
+        assertThat(runOneCommand(renewal::equals)).isEqualTo("other");
+
+        List<Object> served =
+                Stream.generate(() -> runOneCommand(renewal::equals)).limit(32).toList();
+
+        assertThat(served).filteredOn("holder"::equals).hasSize(16);
+        assertThat(served).filteredOn("other"::equals).hasSize(8);
+        assertThat(served).filteredOn(Integer.class::isInstance).containsExactly(0, 1, 2, 3, 4, 5, 6, 7);
     }
 
     @Test

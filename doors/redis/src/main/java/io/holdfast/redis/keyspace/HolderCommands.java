@@ -63,6 +63,12 @@ public final class HolderCommands {
                 : -1;
     }
 
+    /** Like {@link #canAcquire}, but only for the order of waiting commands. It can have {@link RequestOptions}. */
+    static boolean asksForLock(List<String> request) {
+        List<String> command = RequestOptions.removeFrom(request);
+        return canAcquire(command) || CommandTable.lowerCase(command.getFirst()).equals("holdfast.lock");
+    }
+
     /**
      * Tells whether a command is one with which libraries acquire a lock. Outcomes in a full store depend on the
      * result, so a change needs a new feature level.
