@@ -118,6 +118,7 @@ public final class NeighbourRound {
     /** Stops the neighbour, removes its data, waits until each quiet client is served again, and stops them too. */
     public Result finish() {
         String effect = neighbour.traffic().bytes().sum() == 0 ? "" : neighbour.effect();
+        List<String> findings = isDecided() ? examineNodes() : List.of();
         neighbour.stop();
         awaitService();
         boolean isClean = !isDecided() && neighbour.cleanUp();
@@ -140,6 +141,9 @@ public final class NeighbourRound {
         readiness.forEach(watch -> watch.stop().ifPresent(violations::add));
         quiet.forEach(client -> client.harm().ifPresent(violations::add));
         quiet.forEach(QuietClient::stop);
+        if (!violations.isEmpty()) {
+            violations.addAll(findings);
+        }
         long elections = effect.isEmpty() ? 0 : term() - term;
         return new Result(
                 noise,
@@ -150,6 +154,19 @@ public final class NeighbourRound {
                 effect + (elections > 0 ? ", " + elections + " elections" : ""),
                 List.copyOf(violations),
                 isClean && violations.isEmpty());
+    }
+
+    /** A stall is seldom repeated, so its cause must be recorded while it lasts. */
+    private List<String> examineNodes() {
+        List<String> findings = new ArrayList<>();
+        for (NodeProcess node : cluster.nodes()) {
+            node.status().ifPresent(status -> {
+                node.dumpThreads();
+                findings.add(node.id() + " had applied log index " + status.getAppliedIndex()
+                        + "; its log has the stacks of its threads");
+            });
+        }
+        return findings;
     }
 
     private void awaitService() {

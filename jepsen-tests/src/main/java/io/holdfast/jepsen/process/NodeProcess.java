@@ -161,6 +161,11 @@ public final class NodeProcess extends ManagedProcess {
         return isRunning() && !ListeningPort.accepts(listens().host(), listens().clientPort());
     }
 
+    /** Makes its JVM write the stacks of all platform threads into the log. The node must have answered before. */
+    public void dumpThreads() {
+        signal(pid(), "QUIT");
+    }
+
     /** {@return whether it follows or is a leader} */
     public boolean hasLeader() {
         return status().filter(it -> !it.getLeaderId().isEmpty()).isPresent();

@@ -1,6 +1,7 @@
 package io.holdfast.jepsen.neighbour;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.RealCluster;
@@ -72,5 +73,6 @@ class NoisyNeighbourIT {
         cluster.heal();
 
         assertThat(round.finish().violations()).anyMatch(it -> it.contains("could not renew") || it.contains("lost"));
+        await().until(() -> cluster.leader().logTail(10_000).contains("Full thread dump"));
     }
 }
