@@ -177,9 +177,9 @@ class StrictKeysTest {
         RedisTable redis = table(true);
         Predicate<String> canAcquire = words -> redis.table.canAcquire(command(List.of(words.split(" ", -1))));
 
-        assertThat(List.of("set job me px 1 nx", "SETNX job me", "EVALSHA 00 1 job me", "HOLDFAST.LOCK job me PX 1"))
+        assertThat(List.of("set job me px 1 nx", "SETNX job me", "HOLDFAST.LOCK job me PX 1"))
                 .allMatch(canAcquire);
-        assertThat(List.of("GET job", "SET job nx", "SUNION a b", "SETNX job " + "x".repeat(10_000)))
+        assertThat(List.of("GET job", "SET job nx", "EVALSHA 00 1 job me", "SETNX job " + "x".repeat(10_000)))
                 .noneMatch(canAcquire);
     }
 

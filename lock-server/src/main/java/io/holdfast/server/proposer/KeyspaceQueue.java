@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * or releases a lock have a line of their own, which gets most turns: a program can renew hundreds of locks on one
  * connection, and one command of another client can use the budget of an entry.
  *
- * <p>While commands use up that budget, a round of hundreds of clients takes seconds. Clients whose next command can
- * acquire a lock then get a third line, which takes turns with the line of the others.
+ * <p>With such commands, a round of hundreds of clients takes seconds. So clients whose next command can acquire a lock
+ * get a third line, which takes turns with the line of the others.
  */
 final class KeyspaceQueue implements OperationQueue {
     /** The fewest commands that an entry takes, however many were deferred before. */
@@ -185,7 +185,7 @@ final class KeyspaceQueue implements OperationQueue {
         }
         // Without a backlog, the next entry takes all commands anyway.
         if (!deferred.isEmpty() || size > Math.min(Math.min(window, timedWindow), BACKLOG)) {
-            moveAhead(isFromHolder, deferred.isEmpty() ? command -> false : canAcquire);
+            moveAhead(isFromHolder, canAcquire);
         }
     }
 

@@ -63,10 +63,14 @@ public final class HolderCommands {
                 : -1;
     }
 
-    /** Like {@link #canAcquire}, but only for the order of waiting commands. It can have {@link RequestOptions}. */
+    /**
+     * Like {@link #canAcquire}, but only for the order of waiting commands. Scripts do not count, because they can be
+     * as expensive as the commands that an acquire must pass.
+     */
     static boolean asksForLock(List<String> request) {
         List<String> command = RequestOptions.removeFrom(request);
-        return canAcquire(command) || CommandTable.lowerCase(command.getFirst()).equals("holdfast.lock");
+        String name = CommandTable.lowerCase(command.getFirst());
+        return name.equals("holdfast.lock") || (!name.startsWith("eval") && canAcquire(command));
     }
 
     /**
