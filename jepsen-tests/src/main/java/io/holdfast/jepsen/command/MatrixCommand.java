@@ -84,8 +84,8 @@ final class MatrixCommand implements Callable<ExitCode> {
     @Option(
             names = "--trace",
             description =
-                    "Also checks whether the specification allows what the nodes did. This is not possible with clock-jumps"
-                            + " and disk-full, nor for finished runs in DIR. See docs/contributors/proof.md.")
+                    "Also checks whether the specification allows what the nodes did. This is not possible with clock-jumps,"
+                            + " disk-full and restore, nor for finished runs in DIR. See docs/contributors/proof.md.")
     private boolean hasTraces;
 
     @Mixin

@@ -63,7 +63,7 @@ final class RunOptions {
     private Evidence holdfast(RunSpec spec, Path folder) throws IOException, InterruptedException {
         boolean isTraced = hasTraces && FaultRun.canTrace(spec);
         if (hasTraces && !isTraced) {
-            Printer.note("--trace is ignored: it is not possible with clock-jumps or disk-full");
+            Printer.note("--trace is ignored: it is not possible with clock-jumps, disk-full or restore");
         }
         try (RunProgress progress = new RunProgress(spec)) {
             JavaCommand java = ClassArchive.quickJava();

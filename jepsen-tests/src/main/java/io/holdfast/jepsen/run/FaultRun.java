@@ -32,6 +32,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -88,10 +89,11 @@ public final class FaultRun {
     }
 
     /**
-     * {@return whether traces are usable: clock jumps change the order of their events, and a full disk loses events}
+     * {@return whether traces are usable} Clock jumps change the order of their events, a full disk loses events, and a
+     * restore starts another cluster.
      */
     public static boolean canTrace(RunSpec spec) {
-        return !spec.nemeses().contains(Nemeses.CLOCKS) && !spec.nemeses().contains(Nemeses.FULL_DISK);
+        return Collections.disjoint(spec.nemeses(), List.of(Nemeses.CLOCKS, Nemeses.FULL_DISK, Nemeses.RESTORE));
     }
 
     /** {@return the same, but nodes write traces, which are copied to the evidence} */

@@ -51,6 +51,7 @@ final class TraceSteps {
         Entry lastBefore = Entry.NOTHING;
         Entry lastCreated = Entry.NOTHING;
         long lastWritten = -1;
+        final Map<String, Long> confirmed = new HashMap<>();
     }
 
     /** A line of a trace. */
@@ -302,6 +303,14 @@ final class TraceSteps {
             add(event, "write", term.leader, entry);
             term.lastWritten = index;
         }
+        // With more than three members, the majority can include a follower that has confirmed less.
+        long before = term.confirmed.getOrDefault(event.node(), -1L);
+        for (long lower : new TreeSet<>(term.confirmed.values())) {
+            if (lower > before && lower < index) {
+                add(event, "commit", term.leader, entry(new Entry(event.term(), lower)));
+            }
+        }
+        term.confirmed.put(event.node(), index);
         add(event, "commit", term.leader, entry);
     }
 

@@ -50,6 +50,35 @@ class TraceCheckIT {
         assertThat(verdict.problems()).singleElement().asString().contains("n1", "\"members\"", "\"entry\":[2,0]");
     }
 
+    /** Of five nodes, n1 and n3 have entry 2, and n2 has entry 1. */
+    @ParameterizedTest
+    @CsvSource({"1, true", "2, false"})
+    void a_majority_has_the_entries_up_to_the_shortest_of_its_logs(int index, boolean isAllowed, @TempDir Path folder)
+            throws IOException, InterruptedException {
+        String events = """
+            n2 {"at":1,"event":"vote","for":"n1","term":1,"entry":[0,-1],"own":[0,-1]}
+            n3 {"at":2,"event":"vote","for":"n1","term":1,"entry":[0,-1],"own":[0,-1]}
+            n1 {"at":3,"event":"send","to":"n3","term":1,"log":[[0,-1],[1,2]]}
+            n2 {"at":4,"event":"confirm","term":1,"entry":[1,1],"disk":[1,1]}
+            n3 {"at":5,"event":"confirm","term":1,"entry":[1,2],"disk":[1,2]}
+            n1 {"at":6,"event":"members","entry":[1,0],"members":["n1","n2","n3","n4","n5"],"previous":[]}
+            n1 {"at":7,"event":"apply","entry":[1,INDEX],"leaseTime":1,"holds":[]}
+            n2 {"at":8,"event":"confirm","term":1,"entry":[1,2],"disk":[1,2]}
+            n1 {"at":9,"event":"apply","entry":[1,2],"leaseTime":1,"holds":[]}
+            """.replace("INDEX", Integer.toString(index));
+        for (String line : events.lines().toList()) {
+            Files.writeString(
+                    folder.resolve(line.substring(0, 2) + TraceCheck.SUFFIX),
+                    line.substring(3) + "\n",
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.APPEND);
+        }
+
+        assertThat(check.check(TraceCheck.traces(folder)).problems())
+                .hasSize(isAllowed ? 0 : 1)
+                .allMatch(problem -> problem.contains("\"at\":7"));
+    }
+
     /** The vote for the second leader is changed: its log ends before entries that the first leader has committed. */
     @Test
     void a_new_leader_must_have_all_committed_entries(@TempDir Path folder) throws IOException, InterruptedException {
