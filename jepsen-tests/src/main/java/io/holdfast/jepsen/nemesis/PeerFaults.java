@@ -6,6 +6,7 @@ import io.holdfast.jepsen.network.ReplyFault;
 import io.holdfast.jepsen.network.ReplyFault.Kind;
 import io.holdfast.jepsen.network.ReplyFaults;
 import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.NodeStarts;
 import io.holdfast.jepsen.process.RepeatedAction;
 import java.time.Duration;
 import java.util.List;
@@ -56,6 +57,9 @@ final class PeerFaults {
                     .toList();
             Fault fault = disturb(targets, paths, " to pieces of a snapshot", random, Integer.MAX_VALUE);
             victim.start();
+            // Otherwise the fault could be over before the first piece is sent.
+            var unused =
+                    NodeStarts.endOf(List.of(victim), FaultTargets.CATCH_UP).join();
             return new Fault(fault.what(), () -> {
                 String effect = fault.end().get();
                 targets.requireCaughtUp();

@@ -56,6 +56,11 @@ final class BrokenProduct {
 
     private record Change(String type, ElementMatcher<? super MethodDescription> method, Class<?> advice) {
         AsmVisitorWrapper visitor() {
+            // Otherwise a renamed method would silently leave the product correct.
+            if (!method.matches(new MethodDescription.Latent.TypeInitializer(described(type)))
+                    && described(type).getDeclaredMethods().filter(method).isEmpty()) {
+                throw new IllegalStateException(type + " has no method that matches " + method);
+            }
             return Advice.to(described(advice.getName()), FILES).on(method);
         }
     }
@@ -109,7 +114,7 @@ final class BrokenProduct {
             case SNAPSHOT_WITHOUT_TOKENS ->
                 List.of(
                         new Change("io.holdfast.core.model.FencingToken", named("next"), NextNumber.class),
-                        new Change("io.holdfast.core.StateRestorer", named("of"), Forgetful.class));
+                        new Change("io.holdfast.core.StateRestorer", named("restore"), Forgetful.class));
             case LONGER_REPEATED_REQUEST ->
                 List.of(
                         new Change(WIRE + "AppendSequence", named("unanswered"), NothingUnanswered.class),
@@ -122,7 +127,9 @@ final class BrokenProduct {
             case SNAPSHOT_SENT_FOR_EVER ->
                 List.of(
                         new Change(WIRE + "AppendSequence", named("pieceAnswered"), IndexFromReply.class),
-                        new Change(WIRE + "ReplicationGate", named("install"), InstallsAtOnce.class));
+                        // The nodes of the harness take a snapshot every few seconds, and each would end the loop.
+                        new Change("io.holdfast.statemachine.ratis.config.SnapshotPolicy", named("isDue"), Never.class),
+                        new Change(WIRE + "ReplicationGate", named("install"), InstallsLastPieceAtOnce.class));
             case IDLE_CONNECTIONS_STAY ->
                 List.of(
                         new Change(WIRE + "NewConnections", named("greet"), RefusesWhenFull.class),
@@ -159,8 +166,35 @@ final class BrokenProduct {
 
     static final class Forgetful {
         @Advice.OnMethodExit
-        static void exit(@Advice.Return(typing = Typing.DYNAMIC) Object state) {
+        static void exit(@Advice.Argument(value = 0, typing = Typing.DYNAMIC) Object state) {
             BrokenBehavior.forgetLastToken(state);
+        }
+    }
+
+    /** Only the last piece: Ratis refuses a piece that comes again, so a transfer would never reach its end. */
+    static final class InstallsLastPieceAtOnce {
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+        static InstallSnapshotReplyProto enter(
+                @Advice.FieldValue("ratis") RaftServerProtocol ratis,
+                @Advice.Argument(0) InstallSnapshotRequestProto request)
+                throws IOException {
+            return request.getSnapshotChunk().getDone() ? ratis.installSnapshot(request) : null;
+        }
+
+        @Advice.OnMethodExit
+        static void exit(
+                @Advice.Enter InstallSnapshotReplyProto given,
+                @Advice.Return(readOnly = false) InstallSnapshotReplyProto reply) {
+            if (given != null) {
+                reply = given;
+            }
+        }
+    }
+
+    static final class Never {
+        @Advice.OnMethodExit
+        static void exit(@Advice.Return(readOnly = false) boolean answer) {
+            answer = false;
         }
     }
 

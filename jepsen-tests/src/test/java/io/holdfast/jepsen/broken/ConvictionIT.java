@@ -87,7 +87,10 @@ class ConvictionIT {
                     refused.isEmpty() ? "allowed" : refused.getFirst());
         }
         assertThat(isConvicted).as(variant.description()).isTrue();
-        assertThat(isRefused).as("the specification refuses a trace").isEqualTo(variant.isVisibleInTraces());
+        // With that error, it depends on whether a node applies an entry after it has loaded a snapshot.
+        if (variant != Variant.SNAPSHOT_WITHOUT_TOKENS) {
+            assertThat(isRefused).as("the specification refuses a trace").isEqualTo(variant.isVisibleInTraces());
+        }
     }
 
     private static List<Verdict> broken(List<Verdict> verdicts, Variant variant) {

@@ -31,6 +31,8 @@ enum Variant {
             "an answer is sent before a majority has the entry",
             Workload.LOCK,
             List.of("partition-leader"),
+            // Clients notice it only if they get a lock in the first moment after the cut.
+            "specification",
             "linearizability",
             "mutual-exclusion",
             "no-early-expiry"),
