@@ -53,10 +53,11 @@ final class KeyspaceQueue implements OperationQueue {
     private int size;
     private long bytes;
     private int turnsLeftForHolders;
+    private boolean startsWithHolders;
     private boolean isTurnOfAcquirers;
 
-    /** The number of entries with keyspace commands, modulo 4. */
-    private int round;
+    /** Whether the acquirers had the first place of an entry more recently than the others. */
+    private boolean wereAcquirersFirst;
 
     /** The most commands for the next entry. Keeps commands out of the log that would only be deferred again. */
     private int window = Integer.MAX_VALUE;
@@ -101,15 +102,12 @@ final class KeyspaceQueue implements OperationQueue {
         size++;
     }
 
-    /**
-     * Starts the next entry. The lines take turns at its first place, which is the only one that is sure to run:
-     * acquirers, holders, others, and holders again.
-     */
+    /** Starts the next entry. The lines take turns at its first place, which is the only one that is sure to run. */
     void startEntry() {
         // An entry without a keyspace command is no turn. Otherwise one line could get only such entries.
-        round = taken > 0 ? (round + 1) % 4 : round;
-        turnsLeftForHolders = round % 2 == 1 ? TURNS_OF_HOLDERS : 0;
-        isTurnOfAcquirers = round < 2;
+        startsWithHolders ^= taken > 0;
+        turnsLeftForHolders = startsWithHolders ? TURNS_OF_HOLDERS : 0;
+        isTurnOfAcquirers = !wereAcquirersFirst;
         taken = 0;
     }
 
@@ -135,6 +133,9 @@ final class KeyspaceQueue implements OperationQueue {
     @Override
     public PendingOperation.Write remove() {
         boolean isHolder = isTurnOfHolders();
+        if (taken == 0 && !isHolder) {
+            wereAcquirersFirst = isTurnOfAcquirers && !acquirers.isEmpty();
+        }
         Map.Entry<Object, ClientCommands> first = line().pollFirstEntry();
         ClientCommands client = first.getValue();
         PendingOperation.Write write = client.commands.remove();
