@@ -15,8 +15,8 @@ public final class NodeStarts {
     /**
      * Waits on another thread, so that further faults can hit the nodes that are starting.
      *
-     * @param nodes those that do not start now are ignored
-     * @param longest the rest of a longer start does not count
+     * @param nodes only the nodes that are starting now count
+     * @param longest the longest time to wait
      * @return when the last of them listened or ended, in terms of {@link System#nanoTime()}
      */
     public static CompletableFuture<Long> endOf(List<NodeProcess> nodes, Duration longest) {

@@ -87,7 +87,7 @@ class ConvictionIT {
                     refused.isEmpty() ? "allowed" : refused.getFirst());
         }
         assertThat(isConvicted).as(variant.description()).isTrue();
-        // With that error, it depends on whether a node applies an entry after it has loaded a snapshot.
+        // The traces show that error only if a node applies an entry after it has loaded a snapshot.
         if (variant != Variant.SNAPSHOT_WITHOUT_TOKENS) {
             assertThat(isRefused).as("the specification refuses a trace").isEqualTo(variant.isVisibleInTraces());
         }
