@@ -48,7 +48,6 @@ final class LoadClient implements Consumer<StopSignal> {
         }
     }
 
-    /** Reads for a while: the outdated state of a node that is cut off is seen only by clients that keep asking it. */
     private void readOften(RecordingCaller calls, String lock, RecordedMode mode, StopSignal stop) {
         int reads = 1 + random.nextInt(MAX_READS);
         for (int i = 0; i < reads && !stop.isSet(); i++) {

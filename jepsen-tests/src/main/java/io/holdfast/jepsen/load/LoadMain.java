@@ -62,6 +62,10 @@ public final class LoadMain {
             Map<String, List<String>> doors,
             long originNanos,
             String journal) {
+        boolean has(Workload workload) {
+            return tasks.stream().anyMatch(task -> task.workload() == workload);
+        }
+
         List<String> door(String name) {
             return Objects.requireNonNull(doors.get(name), name);
         }
@@ -127,11 +131,18 @@ public final class LoadMain {
             run(order, recorder -> {
                 List<Consumer<StopSignal>> all = clients(order, callers, recorder);
                 Random seeds = new Random(order.seed());
-                if (order.tasks().stream().anyMatch(task -> task.workload() == Workload.HOLDERS)) {
+                if (order.has(Workload.HOLDERS)) {
                     LoadPlan plan = Workload.HOLDERS.plan(order.seed(), order.clients(), order.allClients());
                     for (int i = 1; i <= plan.clients(); i++) {
                         all.add(new HolderClient(
                                 order.name() + ".holders." + i, plan, library, recorder, new Random(seeds.nextLong())));
+                    }
+                }
+                if (order.has(Workload.LOCK)) {
+                    LoadPlan plan = Workload.LOCK.plan(order.seed(), order.clients(), order.allClients());
+                    for (int i = 0; i < nodes.size(); i++) {
+                        String name = order.name() + ".reader." + (i + 1);
+                        all.add(new NodeReader(name, plan, nodes.get(i), recorder, new Random(seeds.nextLong())));
                     }
                 }
                 callingTasks(order)

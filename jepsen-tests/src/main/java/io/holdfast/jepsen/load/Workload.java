@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 public enum Workload {
     /** Exclusive locks. */
     LOCK(
-            "exclusive locks: acquired with and without waiting, renewed or not, released or not",
+            "exclusive locks: acquired with and without waiting, renewed or not, released or not; read at each node",
             3,
             RecordedMode.EXCLUSIVE),
     /** Readers and writers. */
