@@ -3,9 +3,9 @@ package io.holdfast.jepsen.neighbour;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.holdfast.jepsen.network.SystemCommand;
 import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.NodeUsage;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.wire.KeeperLine;
 import io.holdfast.jepsen.wire.PipelinedLine;
@@ -35,6 +35,9 @@ class WatcherGrowthIT {
     /** A node also keeps threads, classes and buffers that no watcher owns. */
     private static final long HEAP_MARGIN_KIB = 4 << 10;
 
+    /** For new segments of the log, and snapshots. */
+    private static final int FILES_MARGIN = 32;
+
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration SILENCE = Duration.ofSeconds(2);
     private static final Duration PING_INTERVAL = Duration.ofSeconds(5);
@@ -61,24 +64,30 @@ class WatcherGrowthIT {
     /** Fails unless the watchers get more than {@code leastBytes}. */
     private static Figures measure(ClientPort port, NodeProcess node, String prefix, int watchers, long leastBytes)
             throws Exception {
+        long filesBefore = NodeUsage.openFiles(node);
+        Figures figures;
         try (DriverContext context = new DriverContext(port.address(node), prefix, Factor::small, TIMEOUT);
                 var virtual = Executors.newVirtualThreadPerTaskExecutor()) {
             PortDriver driver = port.driver(context);
             driver.prepare(driver.open());
-            long heapBefore = heapKib(node);
+            long heapBefore = NodeUsage.liveHeapBytes(node);
             // A line that a virtual thread opens reads on a virtual thread.
             var unused =
                     virtual.submit(() -> startWatchers(port, driver, watchers)).get();
             PipelinedLine owner = driver.open();
             WireRequest release = driver.acquireMany(owner, 0);
             long bytesBefore = awaitSilence(context);
-            long heap = heapKib(node) - heapBefore;
-            long cpuBefore = cpuMillis(node);
+            long heapKib = (NodeUsage.liveHeapBytes(node) - heapBefore) >> 10;
+            Duration cpuBefore = NodeUsage.cpuTime(node);
             context.run(owner, release);
             await().atMost(TIMEOUT).until(() -> context.traffic().bytes().sum() > bytesBefore + leastBytes);
             long received = awaitSilence(context) - bytesBefore;
-            return new Figures(watchers, received, cpuMillis(node) - cpuBefore, heap);
+            long cpuMillis = NodeUsage.cpuTime(node).minus(cpuBefore).toMillis();
+            figures = new Figures(watchers, received, cpuMillis, heapKib);
         }
+        // An event stream ends half a second after its client. Until then, it would count as the next one's base.
+        await().atMost(TIMEOUT).until(() -> NodeUsage.openFiles(node) < filesBefore + FILES_MARGIN);
+        return figures;
     }
 
     private static List<PipelinedLine> startWatchers(ClientPort port, PortDriver driver, int count) throws IOException {
@@ -106,20 +115,5 @@ class WatcherGrowthIT {
             return bytes.getAndSet(now) == now;
         });
         return bytes.get();
-    }
-
-    private static long cpuMillis(NodeProcess node) {
-        return ProcessHandle.of(node.pid())
-                .flatMap(it -> it.info().totalCpuDuration())
-                .orElseThrow()
-                .toMillis();
-    }
-
-    /** The histogram starts with a full collection, and ends with the sum of its bytes. */
-    private static long heapKib(NodeProcess node) {
-        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        String histogram = SystemCommand.run(jcmd, Long.toString(node.pid()), "GC.class_histogram")
-                .strip();
-        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) >> 10;
     }
 }
