@@ -18,6 +18,8 @@ enum Variant {
             Workload.LOCK,
             // A node that starts from a snapshot has not counted the grants before it.
             List.of("leader-kill", "snapshots"),
+            // Clients notice it only if that node becomes the leader.
+            "one-state",
             "fencing-order",
             "linearizability"),
     /** Each node answers reads from its own state. */
