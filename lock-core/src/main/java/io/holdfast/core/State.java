@@ -347,9 +347,12 @@ final class State {
         }
     }
 
-    /** Marks the snapshot records that contain this lease. */
+    /**
+     * Marks the snapshot records that contain this lease, after a change of its times. A small renewal must not read
+     * the values of a whole set of locks (invariant I8).
+     */
     void markDirty(LeaseState lease) {
-        lease.records().forEach(dirty::changed);
+        lease.records().forEach(dirty::changedWithSameSize);
     }
 
     /** Whether something is due that no entry has expired yet, because one entry expires a limited number. */

@@ -92,6 +92,11 @@ public final class DirtyRecords {
     /** Marks an object that exists. Must not be called for a removed one, which would come back. */
     public void changed(SnapshotRecord entry) {
         count(entry);
+        changedWithSameSize(entry);
+    }
+
+    /** Does the same without counting, which reads all texts of the object. */
+    public void changedWithSameSize(SnapshotRecord entry) {
         marks.computeIfAbsent(new Key(entry.key()), key -> new Mark(entry, true));
     }
 
