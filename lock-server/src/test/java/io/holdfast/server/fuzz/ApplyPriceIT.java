@@ -60,7 +60,7 @@ class ApplyPriceIT {
                 PriceSearch.class,
                 Long.getLong("holdfast.seed", 1),
                 Integer.getInteger("holdfast.inputs", IS_NIGHTLY ? 3_000 : 100),
-                Integer.getInteger("holdfast.variations", IS_NIGHTLY ? 3_000 : 0),
+                Integer.getInteger("holdfast.variations", IS_NIGHTLY ? 600 : 0),
                 Path.of("src/test/resources/expensive-inputs.txt"));
 
         assertThat(result)

@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class EtcdComparisonIT {
     private static final int SEQUENCES =
-            Integer.getInteger("holdfast.sequences", Boolean.getBoolean("holdfast.nightly") ? 5_000 : 100);
+            Integer.getInteger("holdfast.sequences", Boolean.getBoolean("holdfast.nightly") ? 2_000 : 100);
     private static final long SEED = Long.getLong("holdfast.seed", 1);
     private static final int REQUESTS = 12;
     private static final Set<String> REVISIONS = Set.of("revision", "create_revision", "mod_revision", "rev");

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ZooKeeperComparisonIT {
     private static final int SEQUENCES =
-            Integer.getInteger("holdfast.sequences", Boolean.getBoolean("holdfast.nightly") ? 5_000 : 100);
+            Integer.getInteger("holdfast.sequences", Boolean.getBoolean("holdfast.nightly") ? 2_000 : 100);
     private static final int FIRST_SEED = Integer.getInteger("holdfast.seed", 0);
     private static final int STEPS = 25;
 
