@@ -44,6 +44,14 @@ final class KeyspaceQueue implements OperationQueue {
 
         /** In the line of holders: how many of its next commands are known to renew or release a lock. */
         int fromHolder;
+
+        void examine(Predicate<Command> isFromHolder) {
+            isFirstExamined = true;
+            fromHolder = (int) commands.stream()
+                    .limit(TURNS_OF_HOLDERS)
+                    .takeWhile(it -> isFromHolder.test(it.command()))
+                    .count();
+        }
     }
 
     private final SequencedMap<Object, ClientCommands> holders = new LinkedHashMap<>();
@@ -178,9 +186,10 @@ final class KeyspaceQueue implements OperationQueue {
                     Objects.requireNonNullElseGet(lineOf(write.client()).remove(write.client()), ClientCommands::new);
             client.commands.addFirst(write);
             client.isFirstExamined = false;
-            // An acquirer keeps its place, because the commands before it can be expensive, too.
-            boolean isAcquirer = canAcquire.test(write.command()) && !isFromHolder.test(write.command());
-            (isAcquirer ? acquirers : others).putFirst(write.client(), client);
+            // Each client keeps its place in its line. At the end of it, the same clients could be deferred each time.
+            Command command = write.command();
+            (isFromHolder.test(command) ? holders : canAcquire.test(command) ? acquirers : others)
+                    .putFirst(write.client(), client);
             size++;
             bytes += write.bytes();
         }
@@ -191,16 +200,17 @@ final class KeyspaceQueue implements OperationQueue {
     }
 
     private void moveAhead(Predicate<Command> isFromHolder, Predicate<Command> canAcquire) {
+        for (ClientCommands client : holders.values()) {
+            if (!client.isFirstExamined) {
+                client.examine(isFromHolder);
+            }
+        }
         Iterator<Map.Entry<Object, ClientCommands>> line = others.entrySet().iterator();
         while (line.hasNext()) {
             Map.Entry<Object, ClientCommands> next = line.next();
             ClientCommands client = next.getValue();
             if (!client.isFirstExamined) {
-                client.isFirstExamined = true;
-                client.fromHolder = (int) client.commands.stream()
-                        .limit(TURNS_OF_HOLDERS)
-                        .takeWhile(it -> isFromHolder.test(it.command()))
-                        .count();
+                client.examine(isFromHolder);
                 if (client.fromHolder > 0) {
                     holders.put(next.getKey(), client);
                     line.remove();

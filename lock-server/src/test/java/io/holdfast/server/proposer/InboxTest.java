@@ -172,6 +172,38 @@ class InboxTest {
     }
 
     @Test
+    void holders_beside_expensive_commands_get_equal_turns_whatever_their_number() {
+        Command renewal = new Command.OnKeyspace("redis", new Bytes("renew"));
+        for (int holders = 1; holders <= 120; holders++) {
+            inbox = new Inbox(new ProposerConfig(
+                    Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO, 1_000, MAX_BYTES, 1_000));
+            IntStream.range(0, 5).forEach(client -> offerFrom("expensive-" + client, ON_KEYSPACE));
+            IntStream.range(0, holders).forEach(client -> offerFrom(client, renewal));
+            int[] turns = new int[holders];
+            for (int entry = 0; entry < 100; entry++) {
+                List<PendingOperation.Write> batch = inbox.takeBatch().stream()
+                        .map(PendingOperation.Write.class::cast)
+                        .toList();
+                long cheap = batch.stream()
+                        .takeWhile(it -> it.command().equals(renewal))
+                        .count();
+                int executed = (int) Math.min(cheap + 1, batch.size());
+                var unused =
+                        inbox.entryApplied(batch.subList(executed, batch.size()), renewal::equals, ACQUIRE::equals);
+                for (PendingOperation.Write write : batch.subList(0, executed)) {
+                    offerFrom(write.client(), write.command());
+                    if (write.client() instanceof Integer holder) {
+                        turns[holder]++;
+                    }
+                }
+            }
+
+            var summary = IntStream.of(turns).summaryStatistics();
+            assertThat(summary.getMin()).as("%d holders", holders).isGreaterThanOrEqualTo(summary.getMax() - 1);
+        }
+    }
+
+    @Test
     void an_acquire_does_not_wait_for_a_round_of_expensive_commands() {
         IntStream.range(0, 60).forEach(client -> offerFrom(client, ON_KEYSPACE));
         offerFrom("locker", ACQUIRE);
