@@ -179,7 +179,12 @@ class StrictKeysTest {
 
         assertThat(List.of("set job me px 1 nx", "SETNX job me", "HOLDFAST.LOCK job me PX 1"))
                 .allMatch(canAcquire);
-        assertThat(List.of("GET job", "SET job nx", "EVALSHA 00 1 job me", "SETNX job " + "x".repeat(10_000)))
+        assertThat(List.of(
+                        "GET job",
+                        "SET job nx",
+                        "SET job me NX Get",
+                        "EVALSHA 00 1 job me",
+                        "SETNX job " + "x".repeat(10_000)))
                 .noneMatch(canAcquire);
     }
 

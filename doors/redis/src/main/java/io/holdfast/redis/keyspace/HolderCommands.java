@@ -64,13 +64,15 @@ public final class HolderCommands {
     }
 
     /**
-     * Like {@link #canAcquire}, but only for the order of waiting commands. Scripts do not count, because they can be
-     * as expensive as the commands that an acquire must pass.
+     * Like {@link #canAcquire}, but only for the order of waiting commands. Scripts and {@code SET … GET} do not count,
+     * because they can be as expensive as the commands that an acquire must pass.
      */
     static boolean asksForLock(List<String> request) {
         List<String> command = RequestOptions.removeFrom(request);
         String name = CommandTable.lowerCase(command.getFirst());
-        return name.equals("holdfast.lock") || (!name.startsWith("eval") && canAcquire(command));
+        boolean canBeExpensive =
+                name.startsWith("eval") || command.stream().skip(3).anyMatch("get"::equalsIgnoreCase);
+        return name.equals("holdfast.lock") || (!canBeExpensive && canAcquire(command));
     }
 
     /**
