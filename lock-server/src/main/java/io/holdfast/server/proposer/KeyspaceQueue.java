@@ -3,6 +3,7 @@ package io.holdfast.server.proposer;
 import io.holdfast.core.command.Command;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,6 +59,11 @@ final class KeyspaceQueue implements OperationQueue {
     private final SequencedMap<Object, ClientCommands> acquirers = new LinkedHashMap<>();
     private final SequencedMap<Object, ClientCommands> others = new LinkedHashMap<>();
     private final List<SequencedMap<Object, ClientCommands>> lines = List.of(holders, acquirers, others);
+
+    /** The line from which each command of the last entry came. */
+    private final IdentityHashMap<PendingOperation.Write, SequencedMap<Object, ClientCommands>> origins =
+            new IdentityHashMap<>();
+
     private int size;
     private long bytes;
     private int turnsLeftForHolders;
@@ -117,6 +123,7 @@ final class KeyspaceQueue implements OperationQueue {
         turnsLeftForHolders = startsWithHolders ? TURNS_OF_HOLDERS : 0;
         isTurnOfAcquirers = !wereAcquirersFirst;
         taken = 0;
+        origins.clear();
     }
 
     private boolean isTurnOfHolders() {
@@ -144,12 +151,15 @@ final class KeyspaceQueue implements OperationQueue {
         if (taken == 0 && !isHolder) {
             wereAcquirersFirst = isTurnOfAcquirers && !acquirers.isEmpty();
         }
-        Map.Entry<Object, ClientCommands> first = line().pollFirstEntry();
+        SequencedMap<Object, ClientCommands> line = line();
+        Map.Entry<Object, ClientCommands> first = line.pollFirstEntry();
         ClientCommands client = first.getValue();
         PendingOperation.Write write = client.commands.remove();
-        client.isFirstExamined = false;
+        origins.put(write, line);
+        boolean staysHolder = isHolder && --client.fromHolder > 0;
+        client.isFirstExamined = staysHolder;
         if (!client.commands.isEmpty()) {
-            (isHolder && --client.fromHolder > 0 ? holders : others).putLast(first.getKey(), client);
+            (staysHolder ? holders : others).putLast(first.getKey(), client);
         }
         turnsLeftForHolders = isHolder ? turnsLeftForHolders - 1 : TURNS_OF_HOLDERS;
         isTurnOfAcquirers ^= !isHolder;
@@ -186,10 +196,9 @@ final class KeyspaceQueue implements OperationQueue {
                     Objects.requireNonNullElseGet(lineOf(write.client()).remove(write.client()), ClientCommands::new);
             client.commands.addFirst(write);
             client.isFirstExamined = false;
-            // Each client keeps its place in its line. At the end of it, the same clients could be deferred each time.
-            Command command = write.command();
-            (isFromHolder.test(command) ? holders : canAcquire.test(command) ? acquirers : others)
-                    .putFirst(write.client(), client);
+            // Each client returns to the place that it had. At the end of its line, the same clients could be deferred
+            // each time. At the start of another line, it would pass clients that have waited longer.
+            origins.getOrDefault(write, others).putFirst(write.client(), client);
             size++;
             bytes += write.bytes();
         }

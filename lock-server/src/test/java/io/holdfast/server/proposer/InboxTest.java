@@ -204,6 +204,38 @@ class InboxTest {
     }
 
     @Test
+    void a_client_that_sends_again_at_once_does_not_pass_those_that_wait_in_any_line() {
+        Command renewal = new Command.OnKeyspace("redis", new Bytes("renew"));
+        for (Command command : List.of(renewal, ACQUIRE, ON_KEYSPACE)) {
+            inbox = new Inbox(CONFIG);
+            IntStream.range(0, 40).forEach(client -> offerFrom(client, command));
+
+            List<Object> served = new ArrayList<>();
+            for (int entry = 0; entry < 80; entry++) {
+                served.add(runOneCommand(renewal::equals));
+                offerFrom(served.getLast(), command);
+            }
+
+            assertThat(served.stream().distinct().count()).as("%s", command).isEqualTo(40);
+        }
+    }
+
+    @Test
+    void the_waiting_commands_of_a_holder_are_not_examined_after_each_entry() {
+        inbox = new Inbox(new ProposerConfig(
+                Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO, 1_000, MAX_BYTES, 10_000));
+        IntStream.range(0, 4_500).forEach(i -> offerFrom(i % 300, ON_KEYSPACE));
+        List<Command> examined = new ArrayList<>();
+
+        for (int entry = 0; entry < 20; entry++) {
+            var unused = inbox.entryApplied(List.of(), examined::add, ACQUIRE::equals);
+            assertThat(inbox.takeBatch()).isNotEmpty();
+        }
+
+        assertThat(examined.size()).isEqualTo(4_500);
+    }
+
+    @Test
     void an_acquire_does_not_wait_for_a_round_of_expensive_commands() {
         IntStream.range(0, 60).forEach(client -> offerFrom(client, ON_KEYSPACE));
         offerFrom("locker", ACQUIRE);
