@@ -147,11 +147,14 @@ class StrictKeysTest {
         RedisTable redis = table(true);
         redis.run("SET", "job", "me");
         redis.run("HSET", "hash", "me", "1");
+        redis.run("SET", "data", "x".repeat(10_000));
         Predicate<String> isFromHolder =
                 words -> redis.table.isFromHolder((Command.OnKeyspace) command(List.of(words.split(" ", -1))));
 
         assertThat(List.of(
                         "PEXPIRE job 1",
+                        "PEXPIRE data 1",
+                        "GETEX job PX 1",
                         "DEL job",
                         "EVALSHA 00 1 job me",
                         "EVAL x 2 hash channel 30000 me",
@@ -161,6 +164,8 @@ class StrictKeysTest {
                 .allMatch(isFromHolder);
         assertThat(List.of(
                         "GET job",
+                        "GetEx data PX 1",
+                        "holdfast.exec 0 2 DEL job 2 GETEX data",
                         "SET job me NX",
                         "SET job you",
                         "EVALSHA 00 1 job you",

@@ -5,6 +5,7 @@ import io.holdfast.redis.keyspace.store.StoredValue;
 import io.holdfast.redis.value.RedisNumbers;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +56,16 @@ public final class HolderCommands {
             }
         }
         return false;
+    }
+
+    /** Tells whether a command or transaction has a {@code GETEX} whose reply is too large for the value of a lock. */
+    static boolean readsLargeValue(List<String> command, Function<String, @Nullable StoredKey> keys) {
+        return IntStream.range(1, command.size())
+                .filter(at -> command.get(at - 1).equalsIgnoreCase("getex"))
+                .mapToObj(at -> keys.apply(command.get(at)))
+                .anyMatch(key -> key != null
+                        && key.value instanceof StoredValue.Text text
+                        && text.value().length() > MAX_BYTES);
     }
 
     private static long number(List<String> command, int index) {

@@ -9,6 +9,8 @@ import io.holdfast.redis.keyspace.store.StoredValue.Text;
 import io.holdfast.redis.keyspace.store.UndoLog;
 import io.holdfast.redis.value.RedisReply;
 import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys that Redis clients see. A pure function of the commands and their lease times, so that every replica has the
@@ -134,9 +136,10 @@ public final class Keyspace {
     boolean isFromHolder(List<String> request) {
         List<String> command = KeyAccess.removeFrom(request);
         int number = RequestOptions.of(command).database();
+        Function<String, @Nullable StoredKey> keys = key -> store.get(Databases.nameOf(key, number));
         return HolderCommands.renewsOrReleases(command)
-                || HolderCommands.namesOwner(
-                        RequestOptions.removeFrom(command), key -> store.get(Databases.nameOf(key, number)));
+                ? !HolderCommands.readsLargeValue(command, keys)
+                : HolderCommands.namesOwner(RequestOptions.removeFrom(command), keys);
     }
 
     /** {@return the replicated state, for snapshots} */
