@@ -190,6 +190,37 @@ class KeeperSessionsTest {
     }
 
     @Test
+    void a_slow_ping_is_answered_after_another_renewal() {
+        node.isStopped = true;
+        client.send(OpCode.ping);
+        node.pass(TIMEOUT.dividedBy(2));
+        node.isStopped = false;
+
+        node.pass(SessionBatches.INTERVAL.multipliedBy(2));
+
+        assertThat(client.receive().orElseThrow().xid()).isEqualTo(-2);
+    }
+
+    @Test
+    void slow_renewals_do_not_keep_the_session_of_a_silent_client() {
+        node.isStopped = true;
+        client.send(OpCode.ping);
+
+        int renewals = 0;
+        for (int round = 0; round < 5; round++) {
+            node.pass(TIMEOUT.multipliedBy(2).dividedBy(5));
+            if (!node.log.isEmpty()) {
+                node.apply(node.log.remove());
+                node.settle();
+                renewals++;
+            }
+        }
+
+        assertThat(renewals).isEqualTo(2);
+        assertThat(client.isOpen()).isFalse();
+    }
+
+    @Test
     void without_a_leader_nothing_is_answered_and_the_connection_is_closed() {
         node.isStopped = true;
         client.send(OpCode.ping);
