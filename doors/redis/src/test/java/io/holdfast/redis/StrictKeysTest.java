@@ -148,6 +148,7 @@ class StrictKeysTest {
         redis.run("SET", "job", "me");
         redis.run("HSET", "hash", "me", "1");
         redis.run("SET", "data", "x".repeat(10_000));
+        redis.run("SET", "half", "x".repeat(5_000));
         Predicate<String> isFromHolder =
                 words -> redis.table.isFromHolder((Command.OnKeyspace) command(List.of(words.split(" ", -1))));
 
@@ -165,7 +166,7 @@ class StrictKeysTest {
         assertThat(List.of(
                         "GET job",
                         "GetEx data PX 1",
-                        "holdfast.exec 0 2 DEL job 2 GETEX data",
+                        "holdfast.exec 0 2 GETEX half 2 GETEX half",
                         "SET job me NX",
                         "SET job you",
                         "EVALSHA 00 1 job you",

@@ -237,6 +237,7 @@ final class KeyspaceQueue implements OperationQueue {
             line.values().forEach(client -> all.addAll(client.commands));
             line.clear();
         }
+        origins.clear();
         size = 0;
         bytes = 0;
     }

@@ -5,7 +5,6 @@ import io.holdfast.redis.keyspace.store.StoredValue;
 import io.holdfast.redis.value.RedisNumbers;
 import java.util.List;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,14 +57,16 @@ public final class HolderCommands {
         return false;
     }
 
-    /** Tells whether a command or transaction has a {@code GETEX} whose reply is too large for the value of a lock. */
-    static boolean readsLargeValue(List<String> command, Function<String, @Nullable StoredKey> keys) {
-        return IntStream.range(1, command.size())
-                .filter(at -> command.get(at - 1).equalsIgnoreCase("getex"))
-                .mapToObj(at -> keys.apply(command.get(at)))
-                .anyMatch(key -> key != null
-                        && key.value instanceof StoredValue.Text text
-                        && text.value().length() > MAX_BYTES);
+    /** Tells whether the {@code GETEX} commands of a request return more than the values of locks can explain. */
+    static boolean readsLargeValues(List<String> command, Function<String, @Nullable StoredKey> keys) {
+        long bytes = 0;
+        for (int at = 1; at < command.size(); at++) {
+            StoredKey key = command.get(at - 1).equalsIgnoreCase("getex") ? keys.apply(command.get(at)) : null;
+            if (key != null && key.value instanceof StoredValue.Text text) {
+                bytes += text.value().length();
+            }
+        }
+        return bytes > MAX_BYTES;
     }
 
     private static long number(List<String> command, int index) {

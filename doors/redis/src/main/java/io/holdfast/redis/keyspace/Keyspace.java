@@ -138,7 +138,7 @@ public final class Keyspace {
         int number = RequestOptions.of(command).database();
         Function<String, @Nullable StoredKey> keys = key -> store.get(Databases.nameOf(key, number));
         return HolderCommands.renewsOrReleases(command)
-                ? !HolderCommands.readsLargeValue(command, keys)
+                ? !HolderCommands.readsLargeValues(command, keys)
                 : HolderCommands.namesOwner(RequestOptions.removeFrom(command), keys);
     }
 

@@ -291,7 +291,7 @@ final class SessionRequests {
         isRenewing = false;
         if (pings > 0) {
             renew();
-        } else if (covered > 0 && output.isHeldBack() && !output.isEnded()) {
+        } else if (covered > 0 && output.isNearlyHeldBack() && !output.isEnded()) {
             // The ping took long, and the client need not send another. Only once, because the client can be dead.
             keepSession();
         }
