@@ -26,13 +26,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Plants known errors in the product. The harness must find each of them within 30 seconds of faults, and the traces
- * must show those that change what nodes do.
+ * Plants known errors in the product. The harness must find each of them in one of a few runs with 30 seconds of
+ * faults, and the traces must show those that change what nodes do.
  */
 @Tag("convictions")
 class ConvictionIT {
     private static final int SECONDS = 30;
-    private static final int TRIES = 3;
+
+    /** On a busy machine, a run can have only one fault, and its seed decides which of four ways disturbs replies. */
+    private static final int TRIES = 8;
 
     @TempDir
     Path folder;

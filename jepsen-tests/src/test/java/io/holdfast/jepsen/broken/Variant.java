@@ -66,8 +66,9 @@ enum Variant {
             "a snapshot forgets the last token",
             Workload.LOCK,
             List.of("leader-kill", "snapshots"),
-            // A node refuses to start with such a snapshot.
-            "sound-nodes"),
+            // A node refuses to start with such a snapshot only if it contains a hold. Otherwise it repeats tokens.
+            "sound-nodes",
+            "specification"),
     /**
      * The leader adds entries to a request that has no answer yet, and the follower confirms what it never received.
      */
