@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ConvictionIT {
     private static final int SECONDS = 30;
 
-    /** On a busy machine, a run can have only one fault, and its seed decides which of four ways disturbs replies. */
+    /** Some errors show only under one form of a fault, and a run has time for one or two random forms. */
     private static final int TRIES = 8;
 
     @TempDir

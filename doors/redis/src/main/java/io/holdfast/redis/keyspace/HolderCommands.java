@@ -57,7 +57,7 @@ public final class HolderCommands {
         return false;
     }
 
-    /** Tells whether the {@code GETEX} commands of a request return more than the values of locks can explain. */
+    /** Tells whether the {@code GETEX} commands of a request return more than {@link #MAX_BYTES} together. */
     static boolean readsLargeValues(List<String> command, Function<String, @Nullable StoredKey> keys) {
         long bytes = 0;
         for (int at = 1; at < command.size(); at++) {

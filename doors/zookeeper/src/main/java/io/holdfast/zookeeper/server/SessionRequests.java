@@ -292,7 +292,7 @@ final class SessionRequests {
         if (pings > 0) {
             renew();
         } else if (covered > 0 && output.isNearlyHeldBack() && !output.isEnded()) {
-            // The ping took long, and the client need not send another. Only once, because the client can be dead.
+            // The reply to a slow ping waits for a newer renewal. Renew only once, because the client can be dead.
             keepSession();
         }
         readMore.run();
