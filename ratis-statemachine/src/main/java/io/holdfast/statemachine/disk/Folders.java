@@ -33,6 +33,22 @@ public final class Folders {
     }
 
     /**
+     * Creates a folder and the missing folders above it, and syncs the name of each new one to the disk.
+     *
+     * @param folder the folder, which can exist already
+     * @throws IOException if a folder cannot be created, or the disk does not confirm
+     */
+    public static void create(Path folder) throws IOException {
+        Path existing = existing(folder);
+        Files.createDirectories(folder);
+        for (Path created = folder.toAbsolutePath();
+                created != null && !created.equals(existing);
+                created = created.getParent()) {
+            force(created.resolveSibling("."));
+        }
+    }
+
+    /**
      * Replaces a file and syncs it to the disk. After a failure the file has either the old or the new content.
      *
      * @param file the file, which need not exist

@@ -124,7 +124,7 @@ public final class RaftNode implements AutoCloseable {
             throw new RemovedException(config);
         }
         if (!hasData) {
-            NodeIdentity.delete(config.folder());
+            membership = StartChecks.checkWithoutLog(config, membership);
         }
         if (membership == SavedMembership.MEMBER && (hasData || isOnlyMember)) {
             return startUnchecked(config, stateMachine, RaftSettings.group(config));

@@ -114,13 +114,66 @@ class ClusterIdIT {
     }
 
     @Test
+    void a_single_node_with_an_id_and_without_a_log_does_not_start() throws IOException {
+        try (Replicas replicas = Replicas.start(folder, 1)) {
+            replicas.commit(RAISE, acquire("a", "x"));
+            String id = replicas.leader().node().clusterId().orElseThrow().value();
+            replicas.stopAll();
+            Folders.delete(folder.resolve("n1/raft"));
+
+            for (int start = 0; start < 2; start++) {
+                assertThatThrownBy(() -> replicas.start("n1"))
+                        .isInstanceOf(IOException.class)
+                        .hasMessageContainingAll("has lost its log", id, "--rejoin");
+            }
+        }
+    }
+
+    @Test
+    void members_with_an_id_and_without_a_log_start_no_new_cluster_also_after_a_restart() throws IOException {
+        try (Replicas replicas = Replicas.start(folder, 2)) {
+            replicas.commit(RAISE, acquire("a", "x"));
+            replicas.agreement();
+            replicas.stopAll();
+            Folders.delete(folder.resolve("n1/raft"));
+            Folders.delete(folder.resolve("n2/raft"));
+
+            for (int start = 0; start < 2; start++) {
+                replicas.start("n1");
+                replicas.start("n2");
+                replicas.awaitWaiting("n1", "cannot tell yet whether it is a member");
+                replicas.awaitWaiting("n2", "cannot tell yet whether it is a member");
+                replicas.stopAll();
+            }
+        }
+    }
+
+    @Test
+    void a_member_with_an_id_and_without_a_log_rejoins_by_itself() throws IOException {
+        try (Replicas replicas = Replicas.start(folder, 3)) {
+            replicas.commit(RAISE, acquire("a", "x"));
+            replicas.agreement();
+            ClusterId id = replicas.leader().node().clusterId().orElseThrow();
+            Replica lost = replicas.followers().getFirst();
+            replicas.stop(lost);
+            Folders.delete(folder.resolve(lost.id()).resolve("raft"));
+
+            Replica again = replicas.start(lost.id());
+
+            await().atMost(PATIENCE).until(() -> again.node().waiting().isEmpty());
+            replicas.agreement();
+            assertAllHave(replicas, id);
+        }
+    }
+
+    @Test
     void a_cluster_that_an_emptied_node_has_started_is_refused_and_both_sides_report_it() throws IOException {
         try (Replicas replicas = Replicas.start(folder, 2)) {
             replicas.commit(RAISE, acquire("a", "x"));
             replicas.agreement();
             ClusterId id = replicas.leader().node().clusterId().orElseThrow();
             replicas.stopAll();
-            Folders.delete(folder.resolve("n1/raft"));
+            replicas.wipe("n1");
             Recorder recorder = new Recorder();
             RaftNodeConfig alone = Replicas.config("test", "n1", List.of(replicas.member("n1")), folder.resolve("n1"));
 

@@ -26,6 +26,7 @@ public final class GroupFolderSync implements FolderSync {
     private final GroupFolder folder;
     private final Path current;
     private volatile FileTime syncedTime = FileTime.fromMillis(0);
+    private volatile boolean areParentsSynced;
 
     public GroupFolderSync(GroupFolder folder) {
         this.folder = folder;
@@ -46,6 +47,21 @@ public final class GroupFolderSync implements FolderSync {
                 syncedTime = changedTime;
             }
         }
+        forceParents();
+    }
+
+    /**
+     * Syncs the names of the folders that lead to the log, once. Ratis creates two of them without a sync, and an
+     * earlier process can have ended before it synced the third.
+     */
+    private void forceParents() throws IOException {
+        if (!areParentsSynced) {
+            Path storage = folder.root().resolveSibling("");
+            Folders.force(folder.root());
+            Folders.force(storage);
+            Folders.force(storage.resolveSibling("."));
+            areParentsSynced = true;
+        }
     }
 
     @Override
@@ -60,5 +76,6 @@ public final class GroupFolderSync implements FolderSync {
             }
         }
         Folders.force(folder.root());
+        forceParents();
     }
 }

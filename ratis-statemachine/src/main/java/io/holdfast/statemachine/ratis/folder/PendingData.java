@@ -27,7 +27,7 @@ public record PendingData(GroupFolder group, Path hidden) {
     public void restore() throws IOException {
         if (Files.exists(hidden)) {
             Folders.delete(group.root());
-            Files.createDirectories(group.root().resolveSibling("."));
+            Folders.create(group.root().resolveSibling("."));
             move(hidden, group.root());
         }
     }

@@ -7,7 +7,6 @@ import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.snapshot.BackupSeed;
 import io.holdfast.statemachine.snapshot.Checkpoint;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
@@ -34,7 +33,7 @@ public final class RaftSeed {
         if (!group.isEmpty()) {
             throw new IOException("Data folder " + config.folder() + " is not empty");
         }
-        Files.createDirectories(group.root());
+        Folders.create(group.root());
         Checkpoint checkpoint =
                 BackupSeed.plant(files, group.root(), config.cluster(), config.keyspaces(), indexesAhead);
         ClusterId id = ClusterId.ofRestore(checkpoint.index(), seed);
@@ -42,9 +41,8 @@ public final class RaftSeed {
         SavedMembership.MEMBER.write(config.folder());
         // This file is written last. Without it the node does not start, so it never starts with incomplete data. If
         // this folder were empty, Ratis would take the node for a new one and delete the checkpoint.
-        Files.createDirectories(group.current());
+        Folders.create(group.current());
         Folders.write(group.meta(), new RaftMeta(checkpoint.term(), "").bytes());
-        Folders.force(group.root());
         return id;
     }
 }

@@ -17,7 +17,7 @@ import java.util.Optional;
 public enum SavedMembership {
     /** The node is a member. This is also true if the folder has data but not this file. */
     MEMBER,
-    /** The node waits until an operator adds it. It does not know the members yet. */
+    /** The node waits until an operator adds it, or has lost its log. It does not know the members yet. */
     WAITING,
     /** The node was a member and lost its data. It asks the leader to remove it and add it again. */
     REJOINING,

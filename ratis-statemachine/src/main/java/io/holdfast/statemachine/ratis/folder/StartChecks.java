@@ -1,9 +1,12 @@
 package io.holdfast.statemachine.ratis.folder;
 
 import io.holdfast.statemachine.disk.DamagedDataException;
+import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.snapshot.StateStore;
 import java.io.IOException;
 import java.net.BindException;
@@ -12,6 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Checks the data folder and the port before Ratis starts, and creates messages for what is wrong.
@@ -20,6 +25,8 @@ import java.util.stream.Stream;
  * message.
  */
 public final class StartChecks {
+    private static final Logger LOG = LoggerFactory.getLogger(StartChecks.class);
+
     private StartChecks() {}
 
     public static void check(RaftNodeConfig config) throws IOException {
@@ -33,7 +40,7 @@ public final class StartChecks {
         Path own = GroupFolder.of(config).root();
         Optional<Path> other;
         try {
-            Files.createDirectories(storage);
+            Folders.create(storage);
             try (Stream<Path> folders = Files.list(storage)) {
                 other = folders.filter(Files::isDirectory)
                         .filter(folder -> !folder.equals(own))
@@ -66,6 +73,40 @@ public final class StartChecks {
         } catch (IOException e) {
             throw unusable(config, e);
         }
+    }
+
+    /**
+     * Keeps a node without a log from starting a new cluster if it has belonged to one, because the new cluster would
+     * grant held locks, with smaller fencing tokens. A node saves the id of its cluster after the first log entries, so
+     * an interrupted first start leaves no id.
+     *
+     * @param saved what the node has saved about its membership
+     * @return the membership with which the node starts
+     * @throws IOException if the node has belonged to a cluster, and knows no other node that could have the data
+     */
+    public static SavedMembership checkWithoutLog(RaftNodeConfig config, SavedMembership saved) throws IOException {
+        Optional<ClusterId> former =
+                NodeIdentity.read(config.nodeId(), config.folder()).clusterId();
+        SavedMembership membership = saved;
+        if (former.isPresent() && saved == SavedMembership.MEMBER) {
+            if (config.members().size() == 1) {
+                throw new IOException("Data folder " + config.folder() + " has lost its log: it belongs to the cluster "
+                        + former.get().value() + ", but " + RaftSettings.storage(config) + " contains no data."
+                        + " Restore a backup. If the cluster has other nodes, list them in members. To start a new"
+                        + " cluster, which has no locks and starts again with small fencing tokens, run once:"
+                        + " holdfast server --config FILE --rejoin");
+            }
+            LOG.warn(
+                    "Node {} belongs to the cluster {} but has no log: it waits for the other members, and starts no"
+                            + " new cluster",
+                    config.nodeId(),
+                    former.get().value());
+            membership = SavedMembership.WAITING;
+            membership.write(config.folder());
+        }
+        // The cluster can have been restored since, which gives it another id.
+        NodeIdentity.delete(config.folder());
+        return membership;
     }
 
     private static void checkPort(RaftNodeConfig config) throws BindException {

@@ -11,12 +11,18 @@ import java.util.OptionalInt;
  * record can be missing: they contain the zeros that were allocated in advance, or the file ends earlier. So at least
  * the part of the record in one sector is missing, and no other record follows. If no part is missing, the record is
  * damaged.
+ *
+ * <p>A follower that catches up syncs several records at once, so a power failure can also leave data after an
+ * incomplete record. That counts as damage: a disk that has lost a sector of confirmed records leaves the same bytes.
  */
 final class TornTail {
     private static final int SECTOR = 512;
 
     // An entry never contains so many zeros in a row. A run of this length is therefore a missing part.
     private static final int CERTAINLY_MISSING = 32;
+
+    private static final String SEVERAL_RECORDS = ". A power failure can cause this while several entries are"
+            + " written, but the node cannot tell that from a disk that has lost confirmed entries";
 
     private TornTail() {}
 
@@ -32,7 +38,8 @@ final class TornTail {
         Optional<LogRecord> later = segment.laterRecord(position, lastIndex);
         if (later.isPresent()) {
             return Optional.of("there is no valid record, but entry "
-                    + later.get().index() + " follows at byte " + later.get().offset());
+                    + later.get().index() + " follows at byte " + later.get().offset()
+                    + possibleCause(segment, position, later.get().offset()));
         }
         if (segment.isWholeExceptSize(position)) {
             return Optional.of("the last record has a wrong size but is otherwise complete");
@@ -45,7 +52,8 @@ final class TornTail {
 
     private static Optional<String> damageOfRecord(SegmentBytes segment, int position, int end) {
         if (segment.written() > end) {
-            return Optional.of("the record does not match its checksum, and other data follows it");
+            return Optional.of("the record does not match its checksum, and other data follows it"
+                    + possibleCause(segment, position, end));
         }
         if (end > segment.length()) {
             return Optional.empty();
@@ -59,6 +67,10 @@ final class TornTail {
             return Optional.of("the last record does not match its checksum, although no part of it is missing");
         }
         return Optional.empty();
+    }
+
+    private static String possibleCause(SegmentBytes segment, int position, int end) {
+        return longestMissingPart(segment, position, end) > 0 ? SEVERAL_RECORDS : "";
     }
 
     private static Optional<String> damageWithoutSize(SegmentBytes segment, int position) {

@@ -223,6 +223,31 @@ class LogCheckTest {
         refused(log.open(0, bytes), whole.offsets().get(1)).hasMessageContaining("entry 2 follows at byte");
     }
 
+    /** The same bytes remain if a disk loses a sector of confirmed entries, so the node must not remove them. */
+    @Test
+    void the_error_names_a_power_failure_if_a_sector_of_several_last_records_is_missing() throws IOException {
+        Segment whole = segment(3, 0, 100, 2000, 2000);
+        for (int[] missing : new int[][] {{1}, {0}, {1, 6}}) {
+            byte[] bytes = whole.withZeros(RESERVED);
+            for (int sector : missing) {
+                Arrays.fill(bytes, Math.max(sector * 512, whole.offsets().get(1)), (sector + 1) * 512, (byte) 0);
+            }
+            Path file = log.open(0, bytes);
+
+            refused(file, whole.offsets().get(1)).hasMessageContaining("A power failure can cause this");
+            assertThat(file).hasBinaryContent(bytes);
+        }
+    }
+
+    @Test
+    void the_error_names_no_power_failure_if_no_sector_is_missing() throws IOException {
+        Segment whole = segment(3, 0, 100, 2000, 2000);
+        byte[] bytes = whole.withZeros(RESERVED);
+        bytes[600] ^= 1;
+
+        refused(log.open(0, bytes), whole.offsets().get(1)).hasMessageNotContaining("power failure");
+    }
+
     @Test
     void a_truncated_closed_file_is_damage() throws IOException {
         Segment whole = segment(3, 0, 100, 200, 1500);
