@@ -194,9 +194,8 @@ final class DataFolder implements AutoCloseable {
     private static void create(Path folder) throws IOException {
         if (Files.notExists(folder)) {
             // Only this node may read the data.
-            Files.createDirectories(folder);
+            Folders.create(folder);
             Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
-            Folders.force(folder.resolveSibling(""));
         }
     }
 
