@@ -41,13 +41,17 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Only one entry is in flight at a time. Several would not be faster, and Raft would not notice a lost majority
  * while its log is never idle. If an entry takes longer than the election timeout, its callers are told that the
- * outcome is unknown, and nothing new is accepted until the entry is decided.
+ * outcome is unknown, and nothing new is accepted until the entry is decided. A barrier that takes so long is dropped,
+ * because it has no outcome to wait for.
  */
 public final class Proposer implements ReplicatedStore, ReplicaListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
     private static final String NO_MAJORITY = "this node is the leader, but no majority answers";
 
     private static final long MAX_READ_NANOS = Duration.ofMillis(20).toNanos();
+
+    /** The thread tests its conditions at least this often, so that no wait depends on being woken. */
+    private static final long MAX_PARK_NANOS = Duration.ofSeconds(1).toNanos();
 
     /** For entries with up to this many operations, waking another thread costs more than the work. */
     private static final int MAX_SMALL_ENTRY_COMMANDS = 4;
@@ -249,7 +253,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                         Why.OVERLOADED,
                         "queue full: " + config.maxQueuedCommands() + " commands or " + (Inbox.MAX_BYTES >> 20)
                                 + " MiB are waiting; try again later");
-            } else if (inFlight == null && inbox.isReady()) {
+            } else if (refusal == null && inFlight == null && inbox.isReady()) {
                 entry = startOrWake(); // otherwise the end of the entry in flight wakes the thread
             }
         } finally {
@@ -305,7 +309,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         while (!Thread.currentThread().isInterrupted()) {
             long wait = step();
             if (wait > 0) {
-                LockSupport.parkNanos(this, wait);
+                LockSupport.parkNanos(this, Math.min(wait, MAX_PARK_NANOS));
             }
         }
     }
@@ -472,7 +476,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private List<Runnable> endBarrier(long proposalId, LockTable table) {
         InFlightEntry barrier = takeInFlight(proposalId);
         List<Runnable> deliveries = new ArrayList<>();
-        if (barrier != null && !barrier.isOverdue) {
+        if (barrier != null) {
             for (PendingOperation read : barrier.batch) {
                 deliveries.add(answerOrPostpone((PendingOperation.Read<?>) read, table, barrier.readNanos));
             }
@@ -540,6 +544,10 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         return new NoAnswerException(Why.OUTCOME_UNKNOWN, "this node lost leadership while the command was under way");
     }
 
+    private static NoAnswerException noMajorityInTime() {
+        return new NoAnswerException(Why.OUTCOME_UNKNOWN, "no majority answered in time");
+    }
+
     /** Ends the entry in flight if it is this one. */
     private @Nullable InFlightEntry takeInFlight(long proposalId) {
         InFlightEntry entry;
@@ -564,13 +572,17 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         return entry;
     }
 
-    /** Answers all callers if the entry in flight takes too long. Called with the lock held. */
+    /** Answers the callers if the entry or barrier in flight takes too long. Called with the lock held. */
     private void checkOverdue() {
         InFlightEntry entry = inFlight;
         if (entry == null
                 || entry.isOverdue
                 || entry.isConfirmed
                 || nanoTime.getAsLong() - entry.sinceNanos < config.watchdog().toNanos()) {
+            return;
+        }
+        if (entry.entry == null) {
+            failInFlight(entry.proposalId, Proposer::noMajorityInTime);
             return;
         }
         entry.isOverdue = true;
@@ -580,7 +592,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                 entry.batch.size());
         List<PendingOperation> notSent = inbox.takeAll();
         answers.execute(() -> {
-            entry.fail(new NoAnswerException(Why.OUTCOME_UNKNOWN, "no majority answered in time"));
+            entry.fail(noMajorityInTime());
             notSent.forEach(it -> it.fail(new NoAnswerException(Why.NOT_LEADER, NO_MAJORITY)));
             waiting.fail("no majority answers; repeat the request, which keeps its place in the queue");
         });

@@ -551,4 +551,23 @@ class ProposerTest {
                         .why())
                 .isEqualTo(Why.STOPPING);
     }
+
+    @Test
+    void a_request_that_a_draining_proposer_refuses_does_not_keep_accepted_commands_from_the_log()
+            throws InterruptedException {
+        bench.proposer.start(() -> {});
+        bench.send(bench.acquire("a", "A", TTL, NO_WAIT));
+        bench.settle();
+        var accepted = bench.submit(bench.acquire("b", "B", TTL, NO_WAIT));
+        bench.apply(bench.lastEntry());
+        assertThat(bench.proposer.drain(Duration.ZERO)).isFalse();
+
+        var refused = bench.submit(bench.acquire("c", "C", TTL, NO_WAIT));
+        bench.settle();
+
+        assertThat(Bench.failureOf(refused).why()).isEqualTo(Why.STOPPING);
+        assertThat(bench.log).hasSize(2);
+        bench.commit();
+        assertThat(accepted).isCompleted();
+    }
 }

@@ -112,16 +112,31 @@ class ReadTest {
     }
 
     @Test
-    void without_a_majority_a_read_fails_and_the_leader_serves_again_when_one_answers() {
+    void a_round_that_never_ends_fails_its_reads_and_keeps_no_command_out() {
         var read = read();
         bench.settle();
 
         bench.pass(Duration.ofSeconds(1));
-        assertThat(read).isCompletedExceptionally();
-        assertThat(bench.proposer.isLeading()).isFalse();
+
+        assertThat(Bench.failureOf(read).why()).isEqualTo(Why.OUTCOME_UNKNOWN);
+        assertThat(bench.proposer.isLeading()).isTrue();
+        bench.hold("a", "A", TTL);
+    }
+
+    @Test
+    void the_late_end_of_a_dropped_round_answers_no_later_read() {
+        var unused = read();
+        bench.settle();
+        bench.pass(Duration.ofSeconds(1));
+        var later = read();
+        bench.settle();
+
+        bench.rounds.getFirst().complete(true);
+        bench.settle();
+        assertThat(later).isNotDone();
 
         bench.confirm();
-        assertThat(bench.proposer.isLeading()).isTrue();
+        assertThat(later).isCompleted();
     }
 
     @Test

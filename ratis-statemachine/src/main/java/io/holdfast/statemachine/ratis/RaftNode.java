@@ -514,6 +514,7 @@ public final class RaftNode implements AutoCloseable {
         if (!isLogOpen()) {
             return;
         }
+        port.rounds().endIfConfirmed();
         watch.poll();
         leaderWatch.poll();
         if (waiting().isEmpty()) {

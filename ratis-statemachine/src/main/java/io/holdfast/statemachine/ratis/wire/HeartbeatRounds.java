@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * began. Each of these nodes had not voted in a later term by then, so no other leader can have committed anything
  * before the round ({@code spec/Reads.tla}). No clock is involved. The read index of Ratis 3.3.0 cannot be used,
  * because it also counts replies from before the read.
+ *
+ * <p>The majority is that of the present members. A round can therefore reach it without a further reply, if a member
+ * is removed meanwhile.
  */
 public final class HeartbeatRounds {
     private final Set<Runnable> senders = new CopyOnWriteArraySet<>();
@@ -96,7 +99,16 @@ public final class HeartbeatRounds {
         }
         synchronized (this) {
             round.accepted.add(member);
-            if (latest != number || !round.hasMajority()) {
+        }
+        endIfConfirmed();
+    }
+
+    /** Ends the open round if it has a majority. Must be called regularly, because the members can change. */
+    public void endIfConfirmed() {
+        Round round;
+        synchronized (this) {
+            round = open;
+            if (round == null || !round.hasMajority()) {
                 return;
             }
             open = null;
@@ -111,5 +123,6 @@ public final class HeartbeatRounds {
 
     void removeSender(Runnable wake) {
         senders.remove(wake);
+        endIfConfirmed(); // Ratis stops the sender of a member that it has removed
     }
 }
