@@ -4,6 +4,7 @@ import com.google.protobuf.ListValue;
 import com.google.protobuf.Message;
 import com.google.protobuf.Value;
 import io.grpc.BindableService;
+import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.ProtoUtils;
@@ -20,6 +21,7 @@ import io.holdfast.door.FrontDoor;
 import io.holdfast.internal.v1.DoorCommands;
 import io.holdfast.internal.v1.DoorOutcomes;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
@@ -195,9 +197,34 @@ public final class DoorEndpoint implements BindableService, CommandPath {
     /**
      * {@return a log index that contains everything that any node has answered before this call} The leader writes no
      * entry for it. Needs {@link FeatureLevel#CLOSED_GATES}.
+     *
+     * <p>If the leader does not answer, the request is repeated for as long as a command is, so that reads survive the
+     * same changes of leader.
      */
     CompletionStage<Long> readIndex() {
-        return send(List.of()).thenApply(DoorOutcomes::getAppliedIndex);
+        CompletableFuture<Long> index = new CompletableFuture<>();
+        askForIndex(index, OptionalLong.empty());
+        return index;
+    }
+
+    private void askForIndex(CompletableFuture<Long> index, OptionalLong repeatedSinceNanos) {
+        Context admission = Context.current();
+        var unused = send(List.of()).whenComplete((answer, failure) -> {
+            if (failure == null) {
+                index.complete(answer.getAppliedIndex());
+                return;
+            }
+            ErrorReason reason = StatusMapper.reason(failure).orElse(ErrorReason.OUTCOME_UNKNOWN);
+            long since = repeatedSinceNanos.orElse(nanoTime());
+            boolean isWorthRetry = reason == ErrorReason.OUTCOME_UNKNOWN
+                    || (repeatedSinceNanos.isPresent() && reason != ErrorReason.ACCESS_DENIED);
+            if (isWorthRetry && nanoTime() - since < OrderedCommands.RETRY_TIME.toNanos()) {
+                var cancel = after(
+                        OrderedCommands.RETRY_PAUSE, admission.wrap(() -> askForIndex(index, OptionalLong.of(since))));
+            } else {
+                index.completeExceptionally(failure);
+            }
+        });
     }
 
     private CompletionStage<DoorOutcomes> send(List<Command.OnKeyspace> commands) {
@@ -234,7 +261,8 @@ public final class DoorEndpoint implements BindableService, CommandPath {
 
     private LeaderRouter.Operation<DoorOutcomes> operation(List<Command.OnKeyspace> commands) {
         if (commands.isEmpty()) {
-            return LeaderRouter.Operation.read(() -> store.read(LockTable::appliedIndex)
+            // As a write, so that the router leaves an unknown outcome to askForIndex.
+            return LeaderRouter.Operation.write(() -> store.read(LockTable::appliedIndex)
                     .thenApply(index -> DoorOutcomes.newBuilder()
                             .setAppliedIndex(index.value())
                             .build()));

@@ -2,6 +2,7 @@ package io.holdfast.server.doors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ListValue;
 import com.google.protobuf.Value;
@@ -125,6 +126,23 @@ class DoorEndpointTest {
                         .join())
                 .isEqualTo(leader.store.readStale(LockTable::appliedIndex).value());
         assertThat(leader.store.commandCount()).isEqualTo(commands);
+    }
+
+    @Test
+    void a_read_that_the_old_leader_did_not_answer_outlasts_a_slow_election() {
+        raiseToNewest();
+        leader.store.failNext(new NoAnswerException(NoAnswerException.Why.OUTCOME_UNKNOWN, "test"));
+        leader.store.beforeFailure = leader.cluster::hasNoLeader;
+
+        CompletableFuture<Long> index =
+                follower.door.doorEndpoints().getFirst().readIndex().toCompletableFuture();
+        // A request that arrives during the election gives up meanwhile.
+        await().until(() -> !leader.cluster.isLeading());
+        assertThatThrownBy(() -> sendTyped("GET", "a").join()).hasMessageContaining("not the leader");
+        leader.cluster.isLedBy("n1");
+
+        assertThat(index.join())
+                .isEqualTo(leader.store.readStale(LockTable::appliedIndex).value());
     }
 
     @Test

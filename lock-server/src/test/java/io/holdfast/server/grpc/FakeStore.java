@@ -22,6 +22,9 @@ public final class FakeStore implements ReplicatedStore {
     final List<Command> commands = new ArrayList<>();
     final List<Duration> blocks = new ArrayList<>();
     volatile Runnable beforeStaleRead = () -> {};
+    /** Runs before a read gets the failure of {@link #failNext}. */
+    public volatile Runnable beforeFailure = () -> {};
+
     private final LockTable table = new LockTable(Limits.DEFAULT, NodeKeyspaces.ALL);
     private @Nullable Outcome nextOutcome;
     private @Nullable RuntimeException nextFailure;
@@ -119,6 +122,7 @@ public final class FakeStore implements ReplicatedStore {
     @Override
     public synchronized <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query) {
         if (nextFailure != null) {
+            beforeFailure.run();
             RuntimeException failure = nextFailure;
             nextFailure = null;
             return CompletableFuture.failedFuture(failure);
