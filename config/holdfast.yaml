@@ -136,7 +136,7 @@ upgrade:
   # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later. If you
   # copy this file, leave this key out: in a later version the number would hold the cluster back.
   # Default: 9. Allowed: 1 to 9.
-  max-feature-level: 9
+  max-feature-level: 10
 
 grpc:
   # Maximum size of a request; a larger one is refused with REQUEST_TOO_LARGE.
@@ -191,7 +191,7 @@ tls:
   # The authority that signed the certificates of the other members. Without it, those of the JDK are used.
   # Default: none. Allowed: a PEM file, or none.
   ca: none
-  # If it is set, clients and other members must show a certificate that this authority signed.
+  # If it is set, clients must show a certificate that this authority signed. Members are accepted by tls.ca too.
   # Default: none. Allowed: a PEM file, or none.
   client-ca: none
   # The ports at which a client without an access token is the principal that the common name (CN) of its certificate

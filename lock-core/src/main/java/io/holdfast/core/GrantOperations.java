@@ -428,6 +428,8 @@ final class GrantOperations {
             // lock any more.
             if (first.isExpired(state.clockNanos())) {
                 leaveQueue(first, first.expiryReason(state.clockNanos()));
+            } else if (state.isEndedByRestore(first)) {
+                leaveQueue(first, EndReason.EXPIRED);
             } else if (canBeGranted(first)) {
                 dequeue(first);
                 grantRequested(first);

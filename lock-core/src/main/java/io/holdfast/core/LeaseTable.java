@@ -200,6 +200,7 @@ final class LeaseTable {
                 }
             }
         }
+        endWaitsFromBackup();
         grants.grantToWaiters();
         for (LeaseState lease : expired) {
             endHolds(lease, EndReason.EXPIRED);
@@ -209,6 +210,17 @@ final class LeaseTable {
             if (notice.hold.notice == notice) {
                 grants.endHold(notice.hold, EndReason.REVOKED);
             }
+        }
+    }
+
+    /** Waiters from a backup are older than all others. */
+    private void endWaitsFromBackup() {
+        if (state.restores.count() > 0) {
+            state.waiters.of("").stream()
+                    .takeWhile(state::isEndedByRestore)
+                    .limit(state.limits.expiryBatch())
+                    .toList()
+                    .forEach(waiter -> grants.leaveQueue(waiter, EndReason.EXPIRED));
         }
     }
 

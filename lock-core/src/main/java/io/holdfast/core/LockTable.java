@@ -48,6 +48,8 @@ import java.util.stream.Stream;
  * <p>Not thread safe. One thread applies entries, and no other thread may read meanwhile.
  */
 public final class LockTable {
+    private static final int MAX_EXAMINED_WAITERS = 10_000;
+
     private final State state;
     private final LeaseTable leases;
     private final Requests requests;
@@ -347,6 +349,25 @@ public final class LockTable {
     /** {@return the number of waiting requests} */
     public int waiterCount() {
         return state.waiterCount;
+    }
+
+    /**
+     * Returns how long the oldest waiter of a protocol has waited. The candidates of elections do not count, because
+     * they wait for as long as their leader is healthy.
+     *
+     * @param keyspace the id of a keyspace; empty for the clients of the lock table itself
+     * @return the time in ns; 0 if there is no such waiter among the oldest 10,000
+     */
+    public long longestWaitNanos(String keyspace) {
+        HostedKeyspace host = state.keyspaces.get(keyspace);
+        return state.waiters.of(keyspace).stream()
+                .limit(MAX_EXAMINED_WAITERS)
+                .filter(waiter -> host != null && waiter.lease instanceof LeaseState.OfKey key
+                        ? !host.isCandidate(waiter.firstName(), key.owner())
+                        : waiter.termsOf(waiter.firstName()).value().isEmpty())
+                .findFirst()
+                .map(waiter -> Math.max(0, viewNanos() - waiter.queuedAtNanos))
+                .orElse(0L);
     }
 
     /**

@@ -102,6 +102,8 @@ final class State {
     /** The waiting requests. A request for a set of locks counts once. */
     int waiterCount;
 
+    final WaitersByAge waiters = new WaitersByAge();
+
     /** Sessions, keys, and holds and waiters of one-shot owners. */
     int leaseCount;
 
@@ -456,6 +458,7 @@ final class State {
 
     void addWaiter(QueuedWaiter waiter) {
         waiterCount++;
+        waiters.add(waiter);
         waiter.lease.attach(waiter);
         locksByPrincipal.add(waiter.lease.principal(), waiter.requested.size());
         waiter.locks = waiter.requested.stream()
@@ -476,6 +479,7 @@ final class State {
             lock.queue = lock.queue.without(waiter);
         }
         waiterCount--;
+        waiters.remove(waiter);
         waiter.lease.detach(waiter);
         locksByPrincipal.remove(waiter.lease.principal(), waiter.requested.size());
         if (waiter.lease.waitCount() == 1) {
@@ -508,6 +512,16 @@ final class State {
      */
     boolean isFromBackup(LeaseState lease) {
         return lease.sequence <= restores.lastSequence();
+    }
+
+    /**
+     * Whether a waiter must leave its queue because of a restore: its client could never receive the grant. The request
+     * of a keyspace stays as long as its key, from which its client learns of a grant.
+     */
+    boolean isEndedByRestore(QueuedWaiter waiter) {
+        return featureLevel >= FeatureLevel.NO_WAITERS_FROM_BACKUP
+                && isFromBackup(waiter.lease)
+                && waiter.lease.keyspace().isEmpty();
     }
 
     StoreImage image() {

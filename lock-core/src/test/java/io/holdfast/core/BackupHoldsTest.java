@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
+import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import java.time.Duration;
 import java.util.List;
@@ -57,7 +59,36 @@ class BackupHoldsTest {
     }
 
     @Test
-    void a_waiter_cannot_renew_the_lock_that_it_gets_after_the_restore() {
+    void a_waiter_leaves_the_queue_and_gets_no_lock() {
+        store.tries("job", "A", TTL);
+        store.waits("job", "B", Duration.ofDays(400));
+        store = store.fromBackup().restored();
+
+        TestStore.SentAcquire fresh = store.waits("job", "C", TTL);
+        assertThat(store.queue("job")).hasSize(1);
+        store.release("job", "A");
+
+        assertThat(fresh.holds()).isTrue();
+    }
+
+    @Test
+    void more_waiters_than_one_entry_expires_get_no_lock_either() {
+        store.tries("job", "A", TTL);
+        for (int i = 0; i <= Limits.DEFAULT.expiryBatch(); i++) {
+            store.tries("other-" + i, "A", TTL);
+            store.waits("other-" + i, "B", TTL);
+        }
+        store.waits("job", "B", TTL);
+        store = store.fromBackup();
+
+        store.release("job", "A");
+
+        assertThat(store.lock("job")).isEmpty();
+    }
+
+    @Test
+    void at_feature_level_9_a_waiter_cannot_renew_the_lock_that_it_gets_after_the_restore() {
+        store = atLevel9();
         store.tries("job", "A", TTL);
         Command waiting = store.waits("job", "B", TTL).command;
         store = store.fromBackup();
@@ -69,7 +100,8 @@ class BackupHoldsTest {
     }
 
     @Test
-    void a_waiter_whose_retry_is_refused_leaves_the_queue() {
+    void at_feature_level_9_a_waiter_whose_retry_is_refused_leaves_the_queue() {
+        store = atLevel9();
         store.tries("job", "A", TTL);
         Command waiting = store.waits("job", "B", TTL).command;
         store = store.fromBackup();
@@ -98,5 +130,11 @@ class BackupHoldsTest {
 
         assertThat(store.run(store.handingOff("job", new LeaseOwner.OneShot("A"), old.owner, Duration.ZERO)))
                 .isEqualTo(new Outcome.NoSuchTarget());
+    }
+
+    private static TestStore atLevel9() {
+        TestStore old = new TestStore();
+        old.run(new Command.RaiseFeatureLevel(FeatureLevel.CLOSED_GATES));
+        return old;
     }
 }

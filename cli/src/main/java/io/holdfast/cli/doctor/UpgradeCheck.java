@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 final class UpgradeCheck {
     /** The highest feature level of this version. */
-    static final int NEWEST_LEVEL = 9;
+    static final int NEWEST_LEVEL = 10;
 
     private static final int PRINCIPALS_LEVEL = 4;
     private static final int STORE_LIMIT_LEVEL = 5;
@@ -51,23 +51,24 @@ final class UpgradeCheck {
         List<String> messages = new ArrayList<>();
         messages.add("feature level " + level + " rises to " + NEWEST_LEVEL + " when all nodes run this version"
                 + " and upgrade.max-feature-level allows it; there is no way back");
+        if (level >= SHARES_LEVEL) {
+            return new Finding("upgrade", Finding.State.NOTE, messages, List.of());
+        }
         store.ifPresentOrElse(
                 it -> addLimits(level, it, messages),
                 () -> messages.add("limits for the memory of the store then begin above its use, which is not known:"
                         + " repeat this check with the permission read, while a node of this version leads"));
-        if (level >= PRINCIPALS_LEVEL && level < SHARES_LEVEL) {
+        if (level >= PRINCIPALS_LEVEL) {
             messages.add(
                     "with permissions, a session is then renewed only by a principal that may acquire all its locks");
         }
-        if (level >= ETCD_LEVEL && level < SHARES_LEVEL) {
+        if (level >= ETCD_LEVEL) {
             messages.add("each etcd key with a lease then is a lock, and needs about 500 bytes and its value more");
         }
-        if (level >= ZOOKEEPER_LEVEL && level < SHARES_LEVEL) {
+        if (level >= ZOOKEEPER_LEVEL) {
             messages.add("a ZooKeeper lock node with an unknown name is then refused while another protocol is ahead");
         }
-        if (level < SHARES_LEVEL) {
-            messages.add("above about 3,800 changes a second without tag.issued_at, further ones are then refused");
-        }
+        messages.add("above about 3,800 changes a second without tag.issued_at, further ones are then refused");
         return new Finding(
                 "upgrade",
                 Finding.State.NOTE,
@@ -82,14 +83,11 @@ final class UpgradeCheck {
             limitMib = Math.max(USUAL_STORE_MIB, usedMib + Math.ceilDiv(usedMib, 4));
             messages.add("the limit store-mib then begins at " + limitMib + ", or higher if all heaps carry more");
         }
-        if (level < SHARES_LEVEL) {
-            int used = Math.ceilDiv(100 * usedMib, Math.max(1, limitMib));
-            int least = Math.min(100, used + Math.ceilDiv(Math.clamp(100L - used, 0, used), 2));
-            messages.add(
-                    "the store uses " + usedMib + " of " + limitMib + " MiB; data that is no lock is then refused at"
-                            + " about " + Math.max(least, PERCENT_FOR_DATA)
-                            + " % (store-percent-for-data), and one principal at"
-                            + " about " + Math.max(least, PERCENT_PER_PRINCIPAL) + " % (store-percent-per-principal)");
-        }
+        int used = Math.ceilDiv(100 * usedMib, Math.max(1, limitMib));
+        int least = Math.min(100, used + Math.ceilDiv(Math.clamp(100L - used, 0, used), 2));
+        messages.add("the store uses " + usedMib + " of " + limitMib + " MiB; data that is no lock is then refused at"
+                + " about " + Math.max(least, PERCENT_FOR_DATA)
+                + " % (store-percent-for-data), and one principal at"
+                + " about " + Math.max(least, PERCENT_PER_PRINCIPAL) + " % (store-percent-per-principal)");
     }
 }

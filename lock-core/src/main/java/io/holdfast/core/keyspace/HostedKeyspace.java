@@ -129,6 +129,17 @@ public interface HostedKeyspace {
     }
 
     /**
+     * Tells whether a waiting request is the candidate of an election. This is only shown, and changes nothing.
+     *
+     * @param name the lock
+     * @param owner the name of the request
+     * @return by default, whether it publishes a value
+     */
+    default boolean isCandidate(LockName name, LeaseOwner.OneShot owner) {
+        return valueOf(name, owner).length() > 0;
+    }
+
+    /**
      * Adapts the stored data to the rules of a higher feature level. Called once for each raise, after it.
      *
      * @param from the level before

@@ -3,7 +3,7 @@ package io.holdfast.core.model;
 /** Feature levels. A cluster uses the commands of a level when all its nodes support that level. */
 public final class FeatureLevel {
     /** The highest feature level that this version supports. */
-    public static final int NEWEST = 9;
+    public static final int NEWEST = 10;
 
     /** From this feature level on, log entries and events contain the leader's wall time. */
     public static final int WALL_TIMES = 3;
@@ -54,6 +54,9 @@ public final class FeatureLevel {
      * and access tokens can expire.
      */
     public static final int CLOSED_GATES = 9;
+
+    /** From this feature level on, a waiter from a backup leaves its queue after the restore. */
+    public static final int NO_WAITERS_FROM_BACKUP = 10;
 
     private FeatureLevel() {}
 }

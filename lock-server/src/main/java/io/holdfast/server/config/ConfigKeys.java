@@ -185,7 +185,7 @@ public final class ConfigKeys {
             The authority that signed the certificates of the other members. Without it, those of the JDK are used."""));
 
     public static final ConfigKey<Optional<Path>> TLS_CLIENT_CA = add(optionalFile("tls.client-ca", "a PEM file", """
-            If it is set, clients and other members must show a certificate that this authority signed."""));
+            If it is set, clients must show a certificate that this authority signed. Members are accepted by tls.ca too."""));
 
     /** Whether a client certificate names a principal at the ports of the doors too. */
     public static final ConfigKey<Boolean> CERTIFICATES_AT_ALL_PORTS = add(key(

@@ -25,7 +25,7 @@ final class HttpNode implements AutoCloseable {
         HttpClient client = HttpClient.newHttpClient();
         HttpRequest status =
                 HttpRequest.newBuilder(URI.create(site + "/v1/node")).build();
-        while (!client.send(status, BodyHandlers.ofString()).body().matches(".*\"featureLevel\":[3-9].*\\s")) {
+        while (!client.send(status, BodyHandlers.ofString()).body().matches(".*\"featureLevel\":([3-9]|\\d\\d).*\\s")) {
             Thread.sleep(20);
         }
     }

@@ -324,6 +324,13 @@ public final class TreeKeyspace implements HostedKeyspace {
                 .map(session -> new RequestLease(session.timeoutNanos(), session.deadlineNanos));
     }
 
+    /** Curator's locks have data too, so only the name of a node shows an election: that of a LeaderLatch. */
+    @Override
+    public boolean isCandidate(LockName name, LeaseOwner.OneShot owner) {
+        return tree.claimedBy(owner).stream()
+                .anyMatch(node -> node.path().indexOf("latch-", node.path().lastIndexOf('/')) >= 0);
+    }
+
     /** The data of a node whose ACL hides it is no value, because all who can read the lock would see that. */
     @Override
     public Bytes valueOf(LockName name, LeaseOwner.OneShot owner) {
