@@ -49,6 +49,7 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
                         "-XX:+UseG1GC",
                         "-Xmn32m",
                         "-XX:MaxTenuringThreshold=1",
+                        "-XX:G1ReservePercent=25",
                         "-XX:+ExitOnOutOfMemoryError",
                         "-XX:MetaspaceSize=128m",
                         "-XX:ReservedCodeCacheSize=128m"),

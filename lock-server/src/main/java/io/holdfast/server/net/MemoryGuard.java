@@ -28,7 +28,10 @@ import org.slf4j.LoggerFactory;
 final class MemoryGuard {
     private static final Logger LOG = LoggerFactory.getLogger(MemoryGuard.class);
 
-    /** G1 normally collects old objects before garbage fills this share of the heap. */
+    /**
+     * G1 collects old objects before garbage fills this share of the heap, because the launcher raises its reserve. With
+     * the default reserve, garbage alone reaches 79 %.
+     */
     static final double NEARLY_FULL = 0.8;
 
     /** Closed connections leave garbage. So further ones are closed only if memory has grown by this much. */
