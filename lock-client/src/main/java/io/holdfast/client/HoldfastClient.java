@@ -436,7 +436,8 @@ public final class HoldfastClient implements AutoCloseable {
     }
 
     /**
-     * Asks all members for their status. Members that do not answer within some seconds are shown as unreachable.
+     * Asks all members for their status. Members that do not answer within the timeout of this client are shown as
+     * unreachable.
      *
      * @return the status of the cluster
      * @throws InterruptedException if the thread is interrupted

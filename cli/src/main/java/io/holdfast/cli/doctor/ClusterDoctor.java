@@ -1,6 +1,7 @@
 package io.holdfast.cli.doctor;
 
 import io.holdfast.cli.output.ByteSize;
+import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.ShellWords;
 import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.ClusterStatus.Node;
@@ -24,6 +25,8 @@ final class ClusterDoctor {
 
     /** The time between two readings of the clocks, which show whether all clocks run at the same rate. */
     private static final Duration BETWEEN_READINGS = Duration.ofSeconds(1);
+
+    private static final Duration SLOW_ANSWER = Duration.ofSeconds(1);
 
     private final HoldfastClient client;
     private final String options;
@@ -64,6 +67,7 @@ final class ClusterDoctor {
                 ClockCheck.check(status, client.admin().nodes()),
                 certificates(status),
                 locks));
+        slowNodes(status).ifPresent(findings::add);
         tokens(status).ifPresent(findings::add);
         AccessCheck.check(client, status, options).ifPresent(findings::add);
         return findings;
@@ -112,7 +116,11 @@ final class ClusterDoctor {
         return Finding.of(
                 "nodes",
                 problems,
-                List.of(),
+                answering.stream()
+                        .filter(node -> has(node, "REQUESTS_FAIL"))
+                        .map(node -> "on " + host(node) + ": check that " + node.id() + " reaches the client port of"
+                                + " each member (firewall, DNS, certificates); see docs/operators/troubleshooting.md")
+                        .toList(),
                 answering.size() == status.nodes().size() ? "all nodes serve" : "all nodes that answer serve");
     }
 
@@ -121,6 +129,22 @@ final class ClusterDoctor {
                 .filter(trouble -> !DISK.contains(trouble.kind()) && !CERTIFICATE.contains(trouble.kind()))
                 .filter(trouble -> !trouble.kind().equals(TOKEN))
                 .forEach(trouble -> problems.add(node.id() + ": " + trouble.message()));
+    }
+
+    /** A slow node is no problem by itself, and this machine can be the cause too. */
+    private static Optional<Finding> slowNodes(ClusterStatus status) {
+        List<String> messages = new ArrayList<>();
+        for (Node node : status.nodes()) {
+            node.health()
+                    .clock()
+                    .map(clock -> clock.uncertainty().multipliedBy(2))
+                    .filter(took -> took.compareTo(SLOW_ANSWER) > 0)
+                    .ifPresent(took -> messages.add(node.id() + " runs, but needed " + Durations.text(took)
+                            + " to answer: its host, this machine or the network is busy"));
+        }
+        return messages.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Finding("speed", Finding.State.NOTE, messages, List.of()));
     }
 
     private static Finding disks(ClusterStatus status) {

@@ -70,12 +70,11 @@ public final class ClusterProblems {
                     + " nodes cannot be asked by this client." + mayBeDown(status, silent, -1);
         }
         if (areDown(silent)) {
-            return down(silent.size(), all) + " " + toStart("Start ", silent, needed - answering)
+            return down(silent.size(), all) + " " + toStart(silent, needed - answering)
                     + " No lock is granted or released until then; no lease expires.";
         }
         return (silent.size() == all ? "No node answers." : silent.size() + " of " + all + " nodes do not answer.")
-                + " They may only be busy, or unreachable from here: try again, also on the host of a node. "
-                + toStart("If it is the same there, restart ", silent, needed - answering)
+                + " " + advice(silent)
                 + " Without a majority no lock is granted or released, and no lease expires.";
     }
 
@@ -124,9 +123,22 @@ public final class ClusterProblems {
                         + (spare == 1 ? "one more node fails." : spare + " more fail.")
                 : " The cluster works, but stops if one more node fails.";
         return names(silent, " and ") + (silent.size() == 1 ? " does" : " do") + " not answer." + effect
-                + (silent.stream().anyMatch(ClusterProblems::isRefusingThisClient)
-                        ? ""
-                        : " " + toStart(areDown(silent) ? "Start " : "If this lasts, restart ", silent, silent.size()));
+                + (silent.stream().anyMatch(ClusterProblems::isRefusingThisClient) ? "" : " " + advice(silent));
+    }
+
+    /** Only a refused connection shows that a node is down. A restart of a slow one could stop the cluster. */
+    private static String advice(List<Node> silent) {
+        List<Node> down = silent.stream().filter(it -> areDown(List.of(it))).toList();
+        List<Node> late = silent.stream().filter(it -> !down.contains(it)).toList();
+        List<String> sentences = new ArrayList<>();
+        if (!down.isEmpty()) {
+            sentences.add(toStart(down, down.size()));
+        }
+        if (!late.isEmpty()) {
+            sentences.add(names(late, " and ") + " may only be slow, or unreachable from here: allow more time with"
+                    + " --timeout, or try again on " + (late.size() == 1 ? "its host." : "their hosts."));
+        }
+        return String.join(" ", sentences);
     }
 
     private static boolean isRefusingThisClient(Node node) {
@@ -146,13 +158,13 @@ public final class ClusterProblems {
         return silent + " of " + all + " nodes " + (silent == 1 ? "is" : "are") + " down.";
     }
 
-    private static String toStart(String start, List<Node> silent, int missing) {
+    private static String toStart(List<Node> silent, int missing) {
         if (missing >= silent.size()) {
-            return start + names(silent, " and ") + ".";
+            return "Start " + names(silent, " and ") + ".";
         }
         return missing == 1
-                ? start + names(silent, " or ") + "."
-                : start + "at least " + missing + " of " + names(silent, " and ") + ".";
+                ? "Start " + names(silent, " or ") + "."
+                : "Start at least " + missing + " of " + names(silent, " and ") + ".";
     }
 
     private static String names(List<Node> nodes, String last) {

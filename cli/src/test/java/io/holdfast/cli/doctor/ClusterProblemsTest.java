@@ -45,11 +45,20 @@ class ClusterProblemsTest {
     void nodes_that_do_not_answer_in_time_may_only_be_busy() {
         assertThat(last(problems("", up("n1"), down("n2", LATE), down("n3", REFUSED))))
                 .isEqualTo(
-                        "2 of 3 nodes do not answer. They may only be busy, or unreachable from here: try again, also on the host of a node. If it is the same there, restart n2 or n3."
+                        "2 of 3 nodes do not answer. Start n3. n2 may only be slow, or unreachable from here: allow more time with --timeout, or try again on its host."
                                 + " Without a majority no lock is granted or released, and no lease expires.");
         assertThat(last(problems("n1", up("n1"), down("n2", LATE), down("n3", LATE))))
                 .isEqualTo("n2 and n3 do not answer this client, and yet the cluster has a leader: they are slow, or"
                         + " cannot be reached from this machine.");
+    }
+
+    @Test
+    void a_node_that_is_only_silent_is_never_to_be_started_or_restarted() {
+        assertThat(List.of(
+                        last(problems("", down("n1", LATE), down("n2", LATE), down("n3", LATE))),
+                        last(problems("n1", up("n1"), up("n2"), down("n3", LATE)))))
+                .allSatisfy(it ->
+                        assertThat(it).contains("may only be slow", "--timeout").doesNotContainIgnoringCase("start"));
     }
 
     @Test

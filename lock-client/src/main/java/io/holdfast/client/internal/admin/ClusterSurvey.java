@@ -27,6 +27,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Asks all members for their status at the same time, and combines the answers. */
 public final class ClusterSurvey {
@@ -36,8 +37,8 @@ public final class ClusterSurvey {
     private static final long ROUND_PAUSE_NANOS = 30_000_000;
     private static final long SEARCH_PAUSE_NANOS = 100_000_000;
 
-    /** Time limit for a node that did not answer within the usual one. */
-    private static final Duration SLOW_LIMIT = Duration.ofSeconds(3);
+    /** A node gets at least this time, also if the timeout of the client is nearly over when it is asked. */
+    private static final long MIN_SLOW_NANOS = 1_000_000_000;
 
     private final Router router;
     private final ClientClock clock;
@@ -66,32 +67,48 @@ public final class ClusterSurvey {
 
     /**
      * Returns the status with digests. Digests can only be compared at the same applied index, so the members of a busy
-     * cluster are asked several times.
+     * cluster are asked several times. A slow node has until the timeout of the client.
      */
     public ClusterStatus withDigests() throws InterruptedException {
+        long end = clock.nanoTime() + router.timeout().toNanos();
         Map<String, Answer> answers = askAll(true);
-        // On a busy machine, a node that works well can need longer for its first answer.
-        List<String> late = answers.entrySet().stream()
-                .filter(entry -> entry.getValue().isLate())
-                .map(Map.Entry::getKey)
-                .toList();
-        if (!late.isEmpty()) {
-            answers.putAll(ask(late, endpoint -> router.cluster().statusOf(endpoint, true, SLOW_LIMIT)));
+        // On a busy machine, a node that works well can need much longer for its first answer.
+        List<String> late = endpoints(answers, Answer::isLate);
+        boolean isOutdated = !late.isEmpty() && end - clock.nanoTime() > 0;
+        if (isOutdated) {
+            answers.putAll(askUntil(end, late));
             // These answers may have named more members. Without them the cluster would seem complete.
-            List<String> named = router.cluster().endpoints().stream()
-                    .filter(endpoint -> !answers.containsKey(endpoint))
-                    .toList();
-            answers.putAll(ask(named, endpoint -> router.cluster().statusOf(endpoint, true, SLOW_LIMIT)));
+            answers.putAll(askUntil(
+                    end,
+                    router.cluster().endpoints().stream()
+                            .filter(endpoint -> !answers.containsKey(endpoint))
+                            .toList()));
         }
-        for (int round = 1; round < MAX_ROUNDS && !isComparable(answers); round++) {
+        for (int round = 1; round < MAX_ROUNDS && (isOutdated || !isComparable(answers)); round++) {
             clock.sleep(ROUND_PAUSE_NANOS);
-            ask(true).forEach((endpoint, answer) -> {
-                if (answer.status().isPresent()) {
-                    answers.put(endpoint, answer);
-                }
-            });
+            Map<String, Answer> fresh = ask(
+                    endpoints(answers, it -> it.status().isPresent()),
+                    endpoint -> router.cluster().statusOf(endpoint, true));
+            fresh.values().removeIf(it -> it.status().isEmpty());
+            answers.putAll(fresh);
+            isOutdated = false;
+            if (end - clock.nanoTime() <= 0) {
+                break;
+            }
         }
         return status(answers);
+    }
+
+    private static List<String> endpoints(Map<String, Answer> answers, Predicate<Answer> isWanted) {
+        return answers.entrySet().stream()
+                .filter(entry -> isWanted.test(entry.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    private Map<String, Answer> askUntil(long endNanos, List<String> endpoints) {
+        Duration limit = Duration.ofNanos(Math.max(MIN_SLOW_NANOS, endNanos - clock.nanoTime()));
+        return ask(endpoints, endpoint -> router.cluster().statusOf(endpoint, true, limit));
     }
 
     /** Returns the status without digests, which is faster. */
@@ -255,10 +272,10 @@ public final class ClusterSurvey {
                         entry.getValue().status().isEmpty() && !router.cluster().isConfigured(entry.getKey()))
                 .map(Map.Entry::getKey)
                 .toList();
-        Set<String> notAsked = new HashSet<>();
+        Set<String> mayRun = new HashSet<>();
         if (!silentMembers.isEmpty() && isOutside(answers)) {
             for (String endpoint : silentMembers) {
-                router.cluster().idOf(endpoint).ifPresent(notAsked::add);
+                router.cluster().idOf(endpoint).ifPresent(mayRun::add);
                 answers.computeIfPresent(
                         endpoint,
                         (key, answer) -> new Answer(
@@ -268,6 +285,8 @@ public final class ClusterSurvey {
                                 answer.receivedNanos()));
             }
         }
+        endpoints(answers, Answer::isLate)
+                .forEach(endpoint -> router.cluster().idOf(endpoint).ifPresent(mayRun::add));
         List<ClusterStatus.Node> nodes = new ArrayList<>();
         Optional<String> leader = Optional.empty();
         String cluster = "";
@@ -283,7 +302,7 @@ public final class ClusterSurvey {
                     leader = Optional.of(answer.getNodeId());
                 }
                 // A follower that serves has heard from its leader just now.
-                if (answer.getServing() && notAsked.contains(answer.getLeaderId()) && answer.getTerm() >= term) {
+                if (answer.getServing() && mayRun.contains(answer.getLeaderId()) && answer.getTerm() >= term) {
                     leader = Optional.of(answer.getLeaderId());
                 }
                 if (clusterId.isEmpty() || leader.equals(Optional.of(answer.getNodeId()))) {

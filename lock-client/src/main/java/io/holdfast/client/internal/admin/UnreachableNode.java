@@ -59,8 +59,10 @@ final class UnreachableNode {
             return trouble("NO_ROUTE", "there is no route to " + host);
         }
         if (cause instanceof ConnectException) {
+            // Only a refusal shows that the node is down.
+            boolean isLate = message.contains("no connection within") || message.contains("timed out");
             return trouble(
-                    "CONNECTION_REFUSED",
+                    isLate ? NO_ANSWER : "CONNECTION_REFUSED",
                     message.contains("refused")
                             ? "connection refused: no node listens on " + endpoint
                             : "no connection to " + endpoint + ": " + message);
