@@ -261,8 +261,7 @@ public final class LocalCluster {
     }
 
     /**
-     * {@return whether all nodes answer and the leader has raised the feature level, which it does just after the
-     * start}
+     * {@return whether all nodes serve and the leader has raised the feature level, which it does just after the start}
      */
     private static boolean isComplete(ClusterStatus status, int nodes) {
         int supported = status.nodes().stream()
@@ -270,7 +269,7 @@ public final class LocalCluster {
                 .min()
                 .orElse(0);
         return status.nodes().size() == nodes
-                && status.nodes().stream().allMatch(ClusterStatus.Node::isReachable)
+                && status.nodes().stream().allMatch(node -> node.health().isServing())
                 && status.nodes().stream().anyMatch(node -> node.featureLevel() >= supported);
     }
 

@@ -4,6 +4,7 @@ import io.holdfast.cli.output.CommandFailure;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.process.Signals;
 import io.holdfast.server.node.ForegroundNode;
+import io.holdfast.server.node.ProcessOutput;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -68,7 +69,8 @@ public final class ServerCommand implements Callable<Integer> {
         if (isChecking) {
             return ForegroundNode.check(config, Printer.out(), Printer.err());
         }
+        ProcessOutput.install();
         return ForegroundNode.run(
-                config, isRejoining, Printer.err(), handler -> Signals.handle(List.of("TERM", "INT"), handler));
+                config, isRejoining, System.err, handler -> Signals.handle(List.of("TERM", "INT"), handler));
     }
 }

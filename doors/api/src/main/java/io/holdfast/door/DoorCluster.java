@@ -32,7 +32,7 @@ public interface DoorCluster {
 
     /**
      * {@return whether this node can serve clients} It stays true during a usual change of leader, and becomes false if
-     * the node stops or has been without a majority for some seconds.
+     * the node stops, or has been without a majority or a way to the leader for some seconds.
      */
     boolean isServing();
 

@@ -149,7 +149,7 @@ public final class AccessControl {
     }
 
     /** {@return whether {@link #identify} can decide now} */
-    boolean canIdentify(Metadata headers, @Nullable SSLSession tls) {
+    public boolean canIdentify(Metadata headers, @Nullable SSLSession tls) {
         if (knowsPermissions()) {
             return true;
         }

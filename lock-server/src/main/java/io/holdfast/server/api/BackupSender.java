@@ -80,6 +80,7 @@ final class BackupSender {
                     .setSha256(ByteString.copyFrom(out.digest.digest()))
                     .build();
             out.send(BackupResponse.newBuilder().setEnd(end).build());
+            operations.backupSent();
             client.onCompleted();
         } catch (ClientGoneException e) {
             LOG.info("A backup was cancelled: {}", e.getMessage());

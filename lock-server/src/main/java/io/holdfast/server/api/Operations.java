@@ -76,6 +76,9 @@ public interface Operations {
      */
     PinnedSnapshot openBackup() throws IOException;
 
+    /** Records that a client has been sent a complete backup. */
+    default void backupSent() {}
+
     /**
      * The result of {@link #takeSnapshot}.
      *

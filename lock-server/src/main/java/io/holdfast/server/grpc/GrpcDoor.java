@@ -23,12 +23,14 @@ import io.holdfast.server.api.StrictRequests;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.doors.DoorEndpoint;
 import io.holdfast.server.doors.DoorMembers;
+import io.holdfast.server.health.RequestProbe;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.DeferringServerChannel;
 import io.holdfast.server.net.PortCounts;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.ForwardConnections;
+import io.holdfast.server.routing.LeaderPath;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.NodeSupport;
 import io.holdfast.server.routing.PeerForwarder;
@@ -119,6 +121,7 @@ public final class GrpcDoor {
     private final ThreadPoolExecutor afterWriteThread =
             threads("holdfast-after-write", 1, MAX_WAITING_READS_AFTER_WRITES);
     private final PeerForwarder peers;
+    private final LeaderPath leaderPath;
     private final ApiServices services;
     private final List<DoorEndpoint> doorEndpoints;
     private final DoorMembers doorMembers;
@@ -167,6 +170,7 @@ public final class GrpcDoor {
                 security);
         LeaderRouter router = new LeaderRouter(
                 identity.nodeId(), cluster, store, peers, config.leaderWait(), timer, readThreads, afterWriteThread);
+        leaderPath = new LeaderPath(router, cluster, () -> operations.commits().count());
         AccessControl access = security.access();
         PortCounts counts = access.limits().counts(ClientLimits.Port.CLIENT);
         Runnable onTooLarge = counts.tooLarge()::increment;
@@ -248,6 +252,11 @@ public final class GrpcDoor {
      */
     public void open() throws IOException {
         server.start();
+    }
+
+    /** {@return the way that requests take from this node to the leader} */
+    public RequestProbe.Path leaderPath() {
+        return leaderPath;
     }
 
     /** {@return what knows the doors of all members} */

@@ -17,8 +17,10 @@ public record Trouble(Kind kind, String message) {
         NO_LEADER,
         /** The node knows a leader but has no contact with it, or with a majority if it is the leader itself. */
         OUT_OF_TOUCH,
-        /** The state of the node is older than a few seconds, and it is still applying the log. */
+        /** The state of the node is older than a few seconds, or it has not reached a new leader yet. */
         CATCHING_UP,
+        /** The node has contact with the cluster, but its requests do not reach the leader or get no answer. */
+        REQUESTS_FAIL,
         /** A thread of a port for clients has been blocked or busy for several seconds. */
         PORT_STALLED,
         /** The disk of the data folder is full. */
@@ -50,6 +52,10 @@ public record Trouble(Kind kind, String message) {
         /** The members in the configuration file are not those of the cluster. */
         MEMBERS_DIFFER,
         /** A front door for another protocol has failed to execute a command or to notify its clients. */
-        DOOR_FAILED
+        DOOR_FAILED,
+        /** The audit log cannot be written. */
+        AUDIT_FAILED,
+        /** The program that receives the log of the node does not read it. */
+        LOG_STALLED
     }
 }

@@ -531,14 +531,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         if (refusal.isPresent()) {
             respond(refusal.get());
         } else {
-            if (needsToken) {
-                var unused = site.security().access().identify(headers(request.headers()), tls(client().channel()));
-            }
+            boolean isCallerUnknown = needsToken && !identify(request);
             boolean withMessages = !lacksCertificate() && checkHost(request).isEmpty();
             site.workers().execute(() -> {
-                HttpResponse response = site.statusPages()
-                        .page(path, withMessages)
-                        .<HttpResponse>map(
+                Optional<StatusPages.Page> page = isCallerUnknown
+                        ? Optional.of(site.statusPages().healthMetrics())
+                        : site.statusPages().page(path, withMessages);
+                HttpResponse response = page.<HttpResponse>map(
                                 it -> response(HttpResponseStatus.valueOf(it.status()), it.type(), it.body()))
                         .orElseGet(() -> response(ProblemDetails.refusal(
                                 HttpResponseStatus.NOT_FOUND,
@@ -547,6 +546,22 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                 run(() -> respond(response));
             });
         }
+    }
+
+    /**
+     * Checks the credentials of a request.
+     *
+     * @return false if this node does not know the permissions yet
+     * @throws ApiException if they are not valid
+     */
+    private boolean identify(FullHttpRequest request) {
+        Metadata headers = headers(request.headers());
+        SSLSession tls = tls(client().channel());
+        boolean canIdentify = site.security().access().canIdentify(headers, tls);
+        if (canIdentify) {
+            var unused = site.security().access().identify(headers, tls);
+        }
+        return canIdentify;
     }
 
     private static FullHttpResponse response(StaticFile file, HttpHeaders request) {

@@ -1,5 +1,6 @@
 package io.holdfast.server.metrics;
 
+import io.holdfast.server.health.Health;
 import io.holdfast.server.net.ClientRegistry;
 import io.holdfast.server.routing.Cluster;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -17,13 +18,24 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.LongStream;
 
 /** All metrics of one node. Thread safe. {@code docs/operators/metrics.md} explains them. */
 public final class NodeMetrics implements AutoCloseable {
+    private static final Set<String> OF_HEALTH = Set.of(
+            "holdfast_ready",
+            "holdfast_trouble",
+            "holdfast_leading",
+            "holdfast_leader_known",
+            "holdfast_raft_term",
+            "holdfast_members");
+
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics garbageCollection = new JvmGcMetrics();
     private final ReplicaMeters replica;
@@ -94,6 +106,28 @@ public final class NodeMetrics implements AutoCloseable {
                 "Members of the cluster, by its latest configuration",
                 cluster,
                 it -> it.view().members().size());
+    }
+
+    /**
+     * Adds the metrics of readiness and problems.
+     *
+     * @param health returns the present health
+     */
+    public void watchHealth(Supplier<Health> health) {
+        new HealthMeters(health).bindTo(registry);
+    }
+
+    /**
+     * Adds the metric of the longest wait for a lock.
+     *
+     * @param protocol the protocol of the waiting clients
+     * @param longestNanos reads the time, on any thread
+     */
+    public void watchWaits(String protocol, LongSupplier longestNanos) {
+        Gauge.builder("holdfast.longest.wait.seconds", () -> longestNanos.getAsLong() / 1e9)
+                .description("How long the oldest waiter has waited for its lock, without candidates of elections")
+                .tag("protocol", protocol)
+                .register(registry);
     }
 
     /**
@@ -186,6 +220,11 @@ public final class NodeMetrics implements AutoCloseable {
     /** {@return all metrics in the text format of Prometheus} */
     String scrape() {
         return registry.scrape();
+    }
+
+    /** {@return only the metrics that say nothing about the data} */
+    String scrapeHealth() {
+        return registry.scrape("text/plain", OF_HEALTH);
     }
 
     @Override

@@ -23,6 +23,7 @@ public final class ReplicaMeters {
     private final Counter queued;
     private final Counter sessionsOpened;
     private final Counter overQuota;
+    private final Counter deadlocks;
     private final Map<EndReason, Counter> holdsEnded = new EnumMap<>(EndReason.class);
     private final Map<EndReason, Counter> waitsEnded = new EnumMap<>(EndReason.class);
     private final Map<EndReason, Counter> sessionsEnded = new EnumMap<>(EndReason.class);
@@ -40,6 +41,8 @@ public final class ReplicaMeters {
         sessionsOpened = counter(registry, "holdfast.sessions.opened", "Sessions opened");
         overQuota = counter(
                 registry, "holdfast.quota.reached", "Requests that were refused because of a limit of the cluster");
+        deadlocks = counter(
+                registry, "holdfast.deadlocks", "Acquires that were refused because they would have caused a deadlock");
         for (EndReason how : EndReason.values()) {
             holdsEnded.put(how, counter(registry, "holdfast.holds.ended", "Holds that ended", how));
             waitsEnded.put(how, counter(registry, "holdfast.waits.ended", "Waiters that left without the lock", how));
@@ -69,6 +72,8 @@ public final class ReplicaMeters {
             if (outcome instanceof Outcome.LimitReached
                     || (outcome instanceof Outcome.KeyspaceReply it && it.isOverLimit())) {
                 overQuota.increment();
+            } else if (outcome instanceof Outcome.Deadlock) {
+                deadlocks.increment();
             }
         }
         applied.events().forEach(this::count);

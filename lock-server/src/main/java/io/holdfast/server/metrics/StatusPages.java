@@ -77,6 +77,14 @@ public final class StatusPages {
         };
     }
 
+    /**
+     * {@return the page {@code /metrics} of a node that cannot check credentials yet} It has only what the node tells
+     * everybody in this state, which is enough for monitoring to see that there is no leader.
+     */
+    public Page healthMetrics() {
+        return new Page(200, METRICS_TYPE, metrics.scrapeHealth());
+    }
+
     private static Page page(Health health, int status, Function<Trouble, String> text) {
         ObjectNode json = JsonNodeFactory.instance
                 .objectNode()

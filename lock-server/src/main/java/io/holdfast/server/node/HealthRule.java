@@ -18,7 +18,8 @@ import java.util.OptionalLong;
  *
  * <p>A node serves requests while it can answer them correctly: it takes part in the cluster, knows a leader, has
  * contact with it (or with a majority, if it is the leader itself), and its state was up to date at most a few seconds
- * ago. A node with a stalled port does not serve either.
+ * ago. That is the state of Raft. The path of a request must work too: its ports run, its certificate is valid, and a
+ * request has lately reached the leader.
  */
 final class HealthRule {
     /** Longer than an election takes. */
@@ -36,6 +37,7 @@ final class HealthRule {
      * @param view the state of the cluster
      * @param ageMillis maximum age of the node's state; empty if it was never up to date since the start
      * @param heard the last known progress of the cluster
+     * @param path what keeps requests from reaching the leader
      * @param dataFolder the data folder
      * @param disk the state of the disk
      * @param snapshotFailure the reason if the last snapshot failed
@@ -48,6 +50,7 @@ final class HealthRule {
             Cluster.View view,
             OptionalLong ageMillis,
             Optional<ClusterProgress> heard,
+            Optional<Trouble> path,
             String dataFolder,
             DiskState disk,
             Optional<String> snapshotFailure,
@@ -57,7 +60,7 @@ final class HealthRule {
 
     static Health judge(String node, Observation seen) {
         List<Trouble> troubles = new ArrayList<>();
-        Optional<Trouble> idle = notServing(node, seen);
+        Optional<Trouble> idle = notServing(node, seen).or(seen::path);
         idle.ifPresent(troubles::add);
         disk(seen.disk()).ifPresent(troubles::add);
         seen.snapshotFailure()
@@ -70,9 +73,12 @@ final class HealthRule {
         // A leader cannot commit anything while its disk does not respond.
         boolean isBlocked = seen.disk().isStalled() && seen.view().role() == Cluster.Role.LEADER;
         boolean hasStalledPort = troubles.stream().anyMatch(it -> it.kind() == Kind.PORT_STALLED);
+        // Open connections continue, but no client or node can open a new one.
+        boolean isExpired =
+                seen.certificateExpires().filter(seen.now()::isAfter).isPresent();
         return new Health(
                 node,
-                idle.isEmpty() && !isBlocked && !hasStalledPort,
+                idle.isEmpty() && !isBlocked && !hasStalledPort && !isExpired,
                 seen.view().leaderId(),
                 troubles,
                 seen.dataFolder(),

@@ -2,6 +2,8 @@ package io.holdfast.server.node;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.Limit;
+import io.holdfast.door.FrontDoor;
+import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.Identity;
@@ -12,9 +14,6 @@ import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.DoorEndpoint;
 import io.holdfast.server.doors.DoorPort;
 import io.holdfast.server.grpc.GrpcDoor;
-import io.holdfast.server.health.Health;
-import io.holdfast.server.health.StalledPorts;
-import io.holdfast.server.health.Trouble;
 import io.holdfast.server.http.HttpDoor;
 import io.holdfast.server.metrics.MetricsPort;
 import io.holdfast.server.metrics.NodeMetrics;
@@ -26,7 +25,6 @@ import io.holdfast.server.proposer.ProposerConfig;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.NodeSupport;
 import io.holdfast.server.tls.NodeCertificates;
-import io.holdfast.server.tls.TlsProblems;
 import io.holdfast.server.watch.WatchConfig;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.statemachine.ratis.FatalListener;
@@ -39,10 +37,8 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -52,7 +48,6 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,10 +71,6 @@ public final class Node implements AutoCloseable {
     private final ServerConfig config;
     private final DataFolder folder;
     private final DoorSecurity security;
-    private final Optional<Trouble> openRaftPort;
-    private final PeerTroubles peerTroubles;
-    private final LockConflicts conflicts = new LockConflicts();
-    private final StalledPorts stalledPorts = new StalledPorts(HealthRule.MAX_AGE, System::nanoTime);
     private final ExecutorService answerThread =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-answers", true));
     private final AnswerQueue answers = new AnswerQueue(answerThread);
@@ -102,15 +93,11 @@ public final class Node implements AutoCloseable {
 
     // Only for the timer's thread.
     private Optional<String> lastLeader = Optional.empty();
-    private boolean wasHeapTooSmall;
-    private Optional<Trouble> lastTokenWarning = Optional.empty();
 
     private Node(ServerConfig config, DataFolder folder, DoorSecurity security, FatalListener fatal) {
         this.config = config;
         this.folder = folder;
         this.security = security;
-        this.openRaftPort = TlsProblems.openRaftPort(config);
-        this.peerTroubles = new PeerTroubles(config);
         timer.setRemoveOnCancelPolicy(true);
         watchers = new WatchHub(
                 new WatchConfig(
@@ -205,7 +192,10 @@ public final class Node implements AutoCloseable {
         raft = started;
         PermissionKnowledge permissions = new PermissionKnowledge(started, cluster, security.access());
         security.access().closeUntil(permissions, config.get(ConfigKeys.LEADER_WAIT));
-        operations.start(started, () -> health(started));
+        HealthWatch health =
+                new HealthWatch(config, started, cluster, security, doorPorts, door.leaderPath(), isStopping::get);
+        security.certificates().ifPresent(it -> it.acceptMembers(this::memberAddresses));
+        operations.start(started, health::health);
         proposer.start();
         watchers.start();
         try {
@@ -215,11 +205,62 @@ public final class Node implements AutoCloseable {
             throw new StartException(config.file() + ": cannot listen for clients on "
                     + config.get(ConfigKeys.BIND_CLIENT) + ": " + root(e));
         }
-        stalledPorts.watch("client", door.threads());
-        door.doorMembers().start(config, () -> !isStopping.get() && isUpToDate());
+        health.watch("client", door.threads());
+        door.doorMembers().start(config, health::canServeDoors);
         for (DoorEndpoint endpoint : door.doorEndpoints()) {
-            openDoor(endpoint);
+            openDoor(endpoint, health);
         }
+        addMetrics(started, health);
+        StatusPages statusPages = new StatusPages(metrics, health::health);
+        openMetrics(statusPages);
+        openHttp(statusPages, health);
+        var unused = timer.scheduleWithFixedDelay(
+                () -> maintainSafely(started, permissions, health), 0, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
+        PortChecks.loopbackName(config)
+                .ifPresent(problem -> LOG.warn("Other hosts cannot reach this node: {}", problem));
+        health.encryptionProblems().forEach(problem -> LOG.warn("The ports are not secure: {}", problem.message()));
+        LOG.info(
+                "Node {} of cluster {} listens on {} for clients and on {} for Raft; its data is in {}",
+                config.node(),
+                config.cluster(),
+                config.get(ConfigKeys.BIND_CLIENT),
+                config.get(ConfigKeys.BIND_RAFT),
+                config.data());
+    }
+
+    private List<String> memberAddresses() {
+        return cluster.view().members().stream()
+                .flatMap(member -> Stream.of(member.endpoint(), member.raftAddress()))
+                .toList();
+    }
+
+    private void addMetrics(RaftNode started, HealthWatch health) {
+        metrics.watchHealth(health::health);
+        metrics.watchWaits(
+                "holdfast",
+                () -> proposer.readStale(table -> table.longestWaitNanos("")).value());
+        for (FrontDoor protocol : config.doors()) {
+            String keyspace = protocol.keyspace().id();
+            metrics.watchWaits(
+                    protocol.name(),
+                    () -> proposer.readStale(table -> table.longestWaitNanos(keyspace))
+                            .value());
+        }
+        metrics.gauge(
+                "holdfast.backup.last.success.timestamp.seconds",
+                "When this node last sent a complete backup, in seconds since 1970; 0 if it has not since its start",
+                operations,
+                it -> it.lastBackup().getEpochSecond());
+        metrics.counter(
+                "holdfast.audit.lines.lost",
+                "Lines that could not be written to the audit log",
+                security.access().audit(),
+                AuditLog::lostLines);
+        metrics.counter(
+                "holdfast.log.lines.lost",
+                "Lines of the log that were dropped, because they could not be written",
+                this,
+                it -> ProcessOutput.installed().map(ProcessOutput::lostLines).orElse(0L));
         metrics.watchDisk(config.data());
         metrics.watchCluster(cluster);
         metrics.gauge(
@@ -267,21 +308,6 @@ public final class Node implements AutoCloseable {
                 it -> it.nearTokenEnds().size());
         watchLimits(started.portCounts());
         metrics.gauge("holdfast.watchers", "Watchers of this node", watchers, WatchHub::watcherCount);
-        StatusPages statusPages = new StatusPages(metrics, () -> health(started));
-        openMetrics(statusPages);
-        openHttp(statusPages);
-        var unused = timer.scheduleWithFixedDelay(
-                () -> maintainSafely(started, permissions), 0, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
-        PortChecks.loopbackName(config)
-                .ifPresent(problem -> LOG.warn("Other hosts cannot reach this node: {}", problem));
-        encryptionProblems().forEach(problem -> LOG.warn("The ports are not secure: {}", problem.message()));
-        LOG.info(
-                "Node {} of cluster {} listens on {} for clients and on {} for Raft; its data is in {}",
-                config.node(),
-                config.cluster(),
-                config.get(ConfigKeys.BIND_CLIENT),
-                config.get(ConfigKeys.BIND_RAFT),
-                config.data());
     }
 
     private void watchLimits(RaftPortCounts raftPort) {
@@ -328,7 +354,7 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    private void openDoor(DoorEndpoint endpoint) throws StartException {
+    private void openDoor(DoorEndpoint endpoint, HealthWatch health) throws StartException {
         Optional<HostPort> listen = config.get(ConfigKeys.bind(endpoint.door()));
         if (listen.isEmpty()) {
             return;
@@ -337,7 +363,7 @@ public final class Node implements AutoCloseable {
             DoorPort port = new DoorPort(endpoint, config, door.doorMembers(), security);
             doorPorts.add(port);
             port.listen(listen.get());
-            stalledPorts.watch(endpoint.door().name(), port.threads());
+            health.watch(endpoint.door().name(), port.threads());
         } catch (IOException e) {
             close();
             throw new StartException(
@@ -358,7 +384,7 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    private void openHttp(StatusPages pages) throws StartException {
+    private void openHttp(StatusPages pages, HealthWatch health) throws StartException {
         Optional<HostPort> listen = config.get(ConfigKeys.BIND_HTTP);
         if (listen.isEmpty()) {
             return;
@@ -373,107 +399,40 @@ public final class Node implements AutoCloseable {
                     door.localServices(),
                     pages,
                     security);
-            stalledPorts.watch("HTTP", http.threads());
+            health.watch("HTTP", http.threads());
         } catch (IOException e) {
             close();
             throw new StartException(config.file() + ": cannot serve HTTP clients: " + root(e));
         }
     }
 
-    private List<Trouble> encryptionProblems() {
-        return Stream.concat(
-                        openRaftPort.stream(), security.certificates().stream().flatMap(it -> it.problems().stream()))
-                .toList();
-    }
-
-    private Health health(RaftNode started) {
-        Cluster.View view = cluster.view();
-        return HealthRule.judge(
-                config.node(),
-                new HealthRule.Observation(
-                        isStopping.get(),
-                        view,
-                        cluster.freshness().silenceMillis(),
-                        cluster.progress(),
-                        config.data().toString(),
-                        started.disk(),
-                        started.snapshotFailure(),
-                        security.certificates().map(NodeCertificates::expires),
-                        Stream.of(
-                                        stalledPorts.trouble().stream(),
-                                        cluster.memory().troubles(StoreMemory.heapMib()).stream(),
-                                        conflicts.trouble().stream(),
-                                        encryptionProblems().stream(),
-                                        expiringTokens().stream(),
-                                        cluster.keyspaceFailures().troubles().stream(),
-                                        peerTroubles.list(started.wrongPeers(), view).stream(),
-                                        doorPorts.stream().flatMap(it -> it.notifier().trouble().stream()))
-                                .flatMap(Function.identity())
-                                .toList(),
-                        Instant.now()));
-    }
-
     /** Catches exceptions, because the timer would not run the task again after one. */
-    private void maintainSafely(RaftNode started, PermissionKnowledge permissions) {
+    private void maintainSafely(RaftNode started, PermissionKnowledge permissions, HealthWatch health) {
         try {
             permissions.poll();
-            maintain(started);
+            maintain(started, health);
         } catch (RuntimeException e) {
             LOG.error("Maintenance task failed on node {}", config.node(), e);
         }
     }
 
-    private void maintain(RaftNode started) {
+    private void maintain(RaftNode started, HealthWatch health) {
         started.poll();
         security.certificates().ifPresent(NodeCertificates::reloadIfChanged);
-        peerTroubles.reloadIfChanged();
         levels.poll();
-        warnOfHeap();
-        warnOfTokens();
-        conflicts.update(cluster.conflicts());
-        cluster.freshness().poll();
+        door.setServing(health.poll().isServing());
         security.access().recheckStreams();
         security.access().limits().registry().poll();
         watchers.outOfTouch(
-                isUpToDate() ? Optional.empty() : Optional.of("this node has lost contact with the cluster"));
+                health.isUpToDate() ? Optional.empty() : Optional.of("this node has lost contact with the cluster"));
         if (!doorPorts.isEmpty()) {
             door.doorMembers().poll();
         }
-        stalledPorts.poll();
-        door.setServing(health(started).isServing());
         Cluster.View view = cluster.view();
         if (view.leaderId().isPresent() && !view.leaderId().equals(lastLeader)) {
             lastLeader = view.leaderId();
             view.leader().ifPresent(door::followLeader);
         }
-    }
-
-    private boolean isUpToDate() {
-        OptionalLong silence = cluster.freshness().silenceMillis();
-        return silence.isPresent() && silence.getAsLong() <= HealthRule.MAX_AGE.toMillis();
-    }
-
-    private Optional<Trouble> expiringTokens() {
-        return HealthRule.tokens(security.access().nearTokenEnds(), Instant.now());
-    }
-
-    /** The message contains the number of days, so it is logged once a day. */
-    private void warnOfTokens() {
-        Optional<Trouble> warning = expiringTokens();
-        if (warning.isPresent() && !warning.equals(lastTokenWarning)) {
-            LOG.warn(
-                    "Clients will soon be refused: {}; see 'holdfast auth list'",
-                    warning.get().message());
-        }
-        lastTokenWarning = warning;
-    }
-
-    private void warnOfHeap() {
-        Optional<Trouble> tooSmall = cluster.memory().heapTooSmall(StoreMemory.heapMib());
-        if (tooSmall.isPresent() && !wasHeapTooSmall) {
-            LOG.warn("This node can run out of memory: {}", tooSmall.get().message());
-        }
-        wasHeapTooSmall = tooSmall.isPresent();
     }
 
     /**

@@ -52,6 +52,7 @@ final class NodeOperations implements Operations, AutoCloseable {
             0, 1, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), new DefaultThreadFactory("holdfast-change", true));
     private volatile @Nullable RaftNode raft;
     private volatile @Nullable Supplier<Health> health;
+    private volatile Instant lastBackup = Instant.EPOCH;
 
     /**
      * Creates the operations of a node that is still starting.
@@ -222,6 +223,16 @@ final class NodeOperations implements Operations, AutoCloseable {
             pin.close();
             throw e;
         }
+    }
+
+    @Override
+    public void backupSent() {
+        lastBackup = Instant.now();
+    }
+
+    /** {@return when this node last sent a complete backup; the start of 1970 if it has not since its own start} */
+    Instant lastBackup() {
+        return lastBackup;
     }
 
     /** {@return the manifest of a backup with this state, made now by this version of the software} */

@@ -74,6 +74,7 @@ public final class LeaderRouter {
     private final Executor readThreads;
     private final Executor afterWriteThread;
     private final AtomicInteger waiting = new AtomicInteger();
+    private final AtomicBoolean hasSuccess = new AtomicBoolean();
 
     /**
      * Creates a router.
@@ -334,6 +335,9 @@ public final class LeaderRouter {
         }
         try {
             if (failure == null) {
+                if (!hasSuccess.get() && !call.isOnStream && call.context != OWN_REQUEST) {
+                    hasSuccess.set(true);
+                }
                 call.answer(Objects.requireNonNull(response));
             } else {
                 failed(call, failure);
@@ -341,6 +345,14 @@ public final class LeaderRouter {
         } catch (RuntimeException e) {
             LOG.error("Cannot answer {}", call.method.getFullMethodName(), e);
         }
+    }
+
+    /**
+     * {@return whether the leader has answered a call since this method was last called} Streams and the renewals of
+     * this node do not count, because their connections can work while that of all other calls does not.
+     */
+    boolean takeSuccess() {
+        return hasSuccess.getAndSet(false);
     }
 
     private <Q, A> CompletionStage<A> execute(Call<Q, A> call) {

@@ -34,7 +34,9 @@ import io.holdfast.v1.GetNodeStatusResponse;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -504,14 +506,24 @@ public final class PeerForwarder implements AutoCloseable {
             if (!wasSent) {
                 return ApiException.because(
                         ErrorReason.NO_LEADER,
-                        "the leader " + member.id() + " at " + member.endpoint() + " cannot be reached");
+                        "the leader " + member.id() + " at " + member.endpoint() + " cannot be reached ("
+                                + cause(failure) + ")");
             }
-            String cause = failure instanceof StatusRuntimeException it
-                    ? it.getStatus().getCode().name()
-                    : failure.toString();
             return ApiException.because(
                     ErrorReason.OUTCOME_UNKNOWN,
-                    "the leader " + member.id() + " did not answer (" + cause + "); repeat the request");
+                    "the leader " + member.id() + " did not answer (" + cause(failure) + "); repeat the request");
+        }
+
+        /** {@return the error of the socket or of TLS, or else the status of gRPC} */
+        private static String cause(Throwable failure) {
+            Throwable root = failure;
+            while (root.getCause() != null) {
+                root = root.getCause();
+            }
+            return root instanceof IOException && root.getMessage() != null
+                    ? root.getMessage()
+                    : Status.fromThrowable(failure).getCode().name()
+                            + (root instanceof GeneralSecurityException ? ": " + root.getMessage() : "");
         }
     }
 }

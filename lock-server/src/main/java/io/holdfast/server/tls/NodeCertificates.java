@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -67,6 +68,7 @@ public final class NodeCertificates {
     private final SslContext grpcClientContext;
 
     private volatile List<Trouble> problems = List.of();
+    private volatile Supplier<List<String>> memberAddresses = List::of;
 
     // Only for the thread that calls reloadIfChanged.
     private Map<ConfigKey<?>, ByteBuffer> used;
@@ -82,8 +84,12 @@ public final class NodeCertificates {
                 server(ClientAuth.REQUIRE).sslProvider(SslProvider.JDK).build();
         this.httpServerContext =
                 server(ClientAuth.OPTIONAL).sslProvider(SslProvider.JDK).build();
-        this.grpcServerContext = GrpcSslContexts.configure(server(ClientAuth.REQUIRE), SslProvider.JDK)
-                .build();
+        SslContextBuilder grpcServer = server(ClientAuth.REQUIRE);
+        if (requiresClientCertificates() && config.get(ConfigKeys.TLS_CA).isPresent()) {
+            grpcServer.trustManager(new ClientOrMemberTrust(clients, raftNodes, () -> memberAddresses.get()));
+        }
+        this.grpcServerContext =
+                GrpcSslContexts.configure(grpcServer, SslProvider.JDK).build();
         this.grpcClientContext = GrpcSslContexts.configure(
                         SslContextBuilder.forClient().keyManager(key).trustManager(nodes), SslProvider.JDK)
                 .build();
@@ -231,6 +237,24 @@ public final class NodeCertificates {
     /** {@return when the certificate of this node expires} */
     public Instant expires() {
         return own().getNotAfter().toInstant();
+    }
+
+    /** {@return the problem if the certificate of this node is valid only from a later time} */
+    public Optional<Trouble> notValidYet(Instant now) {
+        return Optional.of(own().getNotBefore().toInstant())
+                .filter(now::isBefore)
+                .map(from -> new Trouble(
+                        Trouble.Kind.CERTIFICATE_INVALID,
+                        "the certificate is not valid before " + from + ": check the clock of this host"));
+    }
+
+    /**
+     * Lets the members connect to the client port, also if {@code tls.client-ca} has not signed their certificates.
+     *
+     * @param addresses returns each present {@code HOST:PORT} of the members; must not block
+     */
+    public void acceptMembers(Supplier<List<String>> addresses) {
+        memberAddresses = addresses;
     }
 
     /** {@return whether the files have changed, but cannot be used} */

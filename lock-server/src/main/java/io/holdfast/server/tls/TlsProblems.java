@@ -10,6 +10,8 @@ import io.holdfast.statemachine.ratis.wire.PeerTls;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,7 +84,10 @@ public final class TlsProblems {
             ((X509TrustManager) factory.getTrustManagers()[0]).checkServerTrusted(chain, "UNKNOWN");
             return true;
         } catch (GeneralSecurityException e) {
-            return false;
+            // The health of the node reports the dates of its certificate, because they change its state later.
+            return e.getCause() instanceof CertPathValidatorException invalid
+                    && invalid.getIndex() == 0
+                    && (invalid.getReason() == BasicReason.EXPIRED || invalid.getReason() == BasicReason.NOT_YET_VALID);
         }
     }
 }

@@ -24,6 +24,7 @@ class HealthRuleTest {
     private Cluster.View view = follower(Optional.of("n2"));
     private OptionalLong ageMillis = OptionalLong.of(40);
     private Optional<ClusterProgress> heard = Optional.of(new ClusterProgress(40, 900, 900, true));
+    private Optional<Trouble> path = Optional.empty();
     private DiskState disk = GOOD_DISK;
     private Optional<String> snapshotFailure = Optional.empty();
     private Optional<Instant> certificateExpires = Optional.empty();
@@ -136,7 +137,16 @@ class HealthRuleTest {
         assertThat(messages()).containsExactly("the certificate expires in 3 days, on 2026-03-04T12:00:00Z");
 
         certificateExpires = Optional.of(NOW.minusSeconds(1));
-        assertThat(messages()).containsExactly("the certificate expired on 2026-03-01T11:59:59Z");
+        assertNotServing(Kind.CERTIFICATE_EXPIRES, "the certificate expired on 2026-03-01T11:59:59Z");
+    }
+
+    @Test
+    void a_node_whose_requests_fail_does_not_serve_and_raft_explains_that_first() {
+        path = Optional.of(new Trouble(Kind.REQUESTS_FAIL, "requests have failed"));
+        assertNotServing(Kind.REQUESTS_FAIL, "requests have failed");
+
+        view = follower(Optional.empty());
+        assertNotServing(Kind.NO_LEADER, "no leader is known");
     }
 
     private void assertNotServing(Kind kind, String message) {
@@ -156,6 +166,7 @@ class HealthRuleTest {
                         view,
                         ageMillis,
                         heard,
+                        path,
                         "/data",
                         disk,
                         snapshotFailure,

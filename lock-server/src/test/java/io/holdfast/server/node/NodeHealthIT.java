@@ -13,11 +13,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the health status that a load balancer gets from a node. */
@@ -52,6 +55,84 @@ class NodeHealthIT {
                             "holdfast_commit_seconds_count ",
                             "disk_free_bytes{");
         }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void a_node_says_when_its_audit_log_cannot_be_written_and_records_the_loss_afterwards() throws Exception {
+        Path audit = Files.createSymbolicLink(root.resolve("audit.log.0"), Path.of("/dev/full"));
+        try (Started started = start("audit: {file: audit.log}\n")) {
+            assertThat(started.post("/v1/snapshot", "{}")).contains("index");
+
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(started.get("/readyz"))
+                            .contains("\"serving\":true", "AUDIT_FAILED", "audit.file: cannot write"));
+            assertThat(started.metric("holdfast_audit_lines_lost_total")).isEqualTo(1);
+
+            Files.delete(audit);
+
+            await().atMost(PATIENCE).until(() -> !started.get("/readyz").contains("AUDIT_FAILED"));
+            assertThat(Files.readAllLines(audit)).singleElement().asString().contains("\"lostBefore\":1");
+        }
+    }
+
+    @Test
+    void the_metrics_show_the_longest_wait_and_the_last_backup() throws Exception {
+        String wait = "holdfast_longest_wait_seconds{protocol=\"holdfast\"}";
+        String backup = "holdfast_backup_last_success_timestamp_seconds";
+        long before = Instant.now().getEpochSecond();
+        try (Started started = start("")) {
+            assertThat(started.metric(wait)).isZero();
+            assertThat(started.metric(backup)).isZero();
+
+            started.post("/v1/lock/acquire", "{'name': 'job', 'owner': 'A', 'ttl': '1h'}");
+            started.post(
+                    "/v1/lock/acquire", "{'name': 'job', 'owner': 'B', 'ttl': '1h', 'wait': '1h', 'blockMs': 1}");
+            started.get("/v1/backup");
+
+            await().atMost(PATIENCE).until(() -> started.metric(wait) > 0);
+            assertThat(started.metric(backup)).isGreaterThanOrEqualTo(before);
+        }
+    }
+
+    /** A node that is ready, with an HTTP port. */
+    private record Started(Node node, HttpClient http, String site) implements AutoCloseable {
+        String get(String path) throws IOException, InterruptedException {
+            return NodeHealthIT.get(http, site + path);
+        }
+
+        String post(String path, String json) throws IOException, InterruptedException {
+            HttpRequest request = HttpRequest.newBuilder(URI.create(site + path))
+                    .header("Content-Type", "application/json")
+                    .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')))
+                    .build();
+            return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
+        }
+
+        double metric(String name) throws IOException, InterruptedException {
+            return get("/metrics")
+                    .lines()
+                    .filter(line -> line.startsWith(name + " "))
+                    .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+                    .findFirst()
+                    .orElseThrow();
+        }
+
+        @Override
+        public void close() {
+            node.close();
+            http.close();
+        }
+    }
+
+    private Started start(String settings) throws Exception {
+        String port = TestNode.freeAddress();
+        Path file = TestNode.file(root, "n1", root.resolve("data"));
+        Files.writeString(file, "bind:\n  http: " + port + "\n" + settings, StandardOpenOption.APPEND);
+        Started started = new Started(
+                Node.start(ConfigFile.load(file), reason -> {}), HttpClient.newHttpClient(), "http://" + port);
+        await().atMost(PATIENCE).until(() -> started.get("/readyz").contains("\"serving\":true"));
+        return started;
     }
 
     /** The alert rules and the dashboard in {@code config/monitoring}. */

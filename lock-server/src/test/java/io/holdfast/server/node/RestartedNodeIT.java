@@ -79,7 +79,10 @@ class RestartedNodeIT {
         for (int i = 0; i < 2; i++) {
             assertThat(get(STALE_LIST)).startsWith("503").contains("does not know the permissions");
         }
-        assertThat(get("/metrics")).startsWith("503");
+        assertThat(get("/metrics"))
+                .startsWith("200")
+                .contains("holdfast_leading 0.0", "holdfast_leader_known 0.0", "holdfast_ready 0.0")
+                .doesNotContain("holdfast_locks", "holdfast_store", "jvm_");
         assertThat(redis(0, "AUTH " + TOKEN)).startsWith("-LOADING");
         assertThat(redis(0, "SUBSCRIBE news")).startsWith("-LOADING");
         assertThat(get("/health")).contains("no leader is known");
@@ -88,6 +91,7 @@ class RestartedNodeIT {
 
         await().atMost(PATIENCE).until(() -> !get(STALE_LIST).startsWith("503"));
         assertThat(get(STALE_LIST)).startsWith("401");
+        assertThat(get("/metrics")).startsWith("401");
         assertThat(redis(0, "AUTH " + TOKEN)).isEqualTo("+OK");
     }
 

@@ -360,7 +360,8 @@ class LeaderRouterTest {
         StatusRuntimeException failure = failure(() -> acquire(alone));
 
         assertThat(TestDoor.infoOf(failure).getReason()).isEqualTo("NO_LEADER");
-        assertThat(failure.getStatus().getDescription()).isEqualTo("the leader n9 at 127.0.0.1:1 cannot be reached");
+        assertThat(failure.getStatus().getDescription())
+                .isEqualTo("the leader n9 at 127.0.0.1:1 cannot be reached (Connection refused)");
     }
 
     @Test

@@ -1,0 +1,203 @@
+package io.holdfast.server.node;
+
+import io.holdfast.server.access.DoorSecurity;
+import io.holdfast.server.config.ServerConfig;
+import io.holdfast.server.doors.DoorPort;
+import io.holdfast.server.health.Health;
+import io.holdfast.server.health.RequestProbe;
+import io.holdfast.server.health.StalledPorts;
+import io.holdfast.server.health.Trouble;
+import io.holdfast.server.routing.Cluster;
+import io.holdfast.server.tls.NodeCertificates;
+import io.holdfast.server.tls.TlsProblems;
+import io.holdfast.statemachine.ratis.RaftNode;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Collects the problems that the parts of a node have found, lets {@link HealthRule} judge them, and logs those that no
+ * part logs itself. One thread polls; any thread can ask.
+ */
+final class HealthWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(HealthWatch.class);
+
+    private final ServerConfig config;
+    private final RaftNode raft;
+    private final RaftConnector cluster;
+    private final DoorSecurity security;
+    private final List<DoorPort> doorPorts;
+    private final BooleanSupplier isStopping;
+    private final RequestProbe probe;
+    private final PeerTroubles peerTroubles;
+    private final Optional<Trouble> openRaftPort;
+    private final LockConflicts conflicts = new LockConflicts();
+    private final StalledPorts stalledPorts = new StalledPorts(HealthRule.MAX_AGE, System::nanoTime);
+
+    // Only for the thread that polls.
+    private boolean wasHeapTooSmall;
+    private Optional<Trouble> lastTokenWarning = Optional.empty();
+    private Optional<Trouble.Kind> loggedCause = Optional.empty();
+
+    /**
+     * Creates it for a node whose Raft has started.
+     *
+     * @param doorPorts the open doors; the node adds them later
+     * @param path the way of a request to the leader
+     */
+    HealthWatch(
+            ServerConfig config,
+            RaftNode raft,
+            RaftConnector cluster,
+            DoorSecurity security,
+            List<DoorPort> doorPorts,
+            RequestProbe.Path path,
+            BooleanSupplier isStopping) {
+        this.config = config;
+        this.raft = raft;
+        this.cluster = cluster;
+        this.security = security;
+        this.doorPorts = doorPorts;
+        this.isStopping = isStopping;
+        this.probe = new RequestProbe(path, HealthRule.MAX_AGE, System::nanoTime);
+        this.peerTroubles = new PeerTroubles(config);
+        this.openRaftPort = TlsProblems.openRaftPort(config);
+    }
+
+    /** Watches each thread of a port. */
+    void watch(String port, Iterable<? extends Executor> threads) {
+        stalledPorts.watch(port, threads);
+    }
+
+    /** Runs the checks, and returns the health. Must be called about every 250 ms. */
+    Health poll() {
+        peerTroubles.reloadIfChanged();
+        conflicts.update(cluster.conflicts());
+        cluster.freshness().poll();
+        stalledPorts.poll();
+        probe.poll(cluster.view().leader().isPresent() && !isStopping.getAsBoolean(), isUpToDate());
+        security.access().audit().poll();
+        ProcessOutput.installed().ifPresent(ProcessOutput::poll);
+        warnOfHeap();
+        warnOfTokens();
+        Health health = health();
+        logReadiness(health);
+        return health;
+    }
+
+    /** {@return the health at this moment} */
+    Health health() {
+        Cluster.View view = cluster.view();
+        Instant now = Instant.now();
+        return HealthRule.judge(
+                config.node(),
+                new HealthRule.Observation(
+                        isStopping.getAsBoolean(),
+                        view,
+                        cluster.freshness().silenceMillis(),
+                        cluster.progress(),
+                        security.certificates()
+                                .flatMap(it -> it.notValidYet(now))
+                                .or(probe::trouble),
+                        config.data().toString(),
+                        raft.disk(),
+                        raft.snapshotFailure(),
+                        security.certificates().map(NodeCertificates::expires),
+                        Stream.of(
+                                        stalledPorts.trouble().stream(),
+                                        cluster.memory().troubles(StoreMemory.heapMib()).stream(),
+                                        conflicts.trouble().stream(),
+                                        encryptionProblems().stream(),
+                                        expiringTokens().stream(),
+                                        cluster.keyspaceFailures().troubles().stream(),
+                                        peerTroubles.list(raft.wrongPeers(), view).stream(),
+                                        doorPorts.stream().flatMap(it -> it.notifier().trouble().stream()),
+                                        security.access().audit().trouble().stream(),
+                                        ProcessOutput.installed().flatMap(ProcessOutput::trouble).stream())
+                                .flatMap(Function.identity())
+                                .toList(),
+                        now));
+    }
+
+    /** {@return whether Raft has lately brought this node the state of the cluster} */
+    boolean isUpToDate() {
+        OptionalLong silence = cluster.freshness().silenceMillis();
+        return silence.isPresent() && silence.getAsLong() <= HealthRule.MAX_AGE.toMillis();
+    }
+
+    /**
+     * {@return whether the ports of other protocols tell their clients that this node serves} Clients give up on such
+     * an answer, so it turns false only if their commands really fail.
+     */
+    boolean canServeDoors() {
+        return !isStopping.getAsBoolean() && isUpToDate() && !probe.isFailing();
+    }
+
+    List<Trouble> encryptionProblems() {
+        return Stream.concat(
+                        openRaftPort.stream(), security.certificates().stream().flatMap(it -> it.problems().stream()))
+                .toList();
+    }
+
+    private void logReadiness(Health health) {
+        if (health.isServing()) {
+            if (loggedCause.isPresent()) {
+                LOG.info("This node is ready again");
+            }
+            loggedCause = Optional.empty();
+            return;
+        }
+        health.troubles().stream()
+                .filter(trouble -> breaksPath(trouble, health))
+                .findFirst()
+                .filter(cause -> !loggedCause.equals(Optional.of(cause.kind())))
+                .ifPresent(cause -> {
+                    LOG.warn("This node is not ready: {}", cause.message());
+                    loggedCause = Optional.of(cause.kind());
+                });
+    }
+
+    /** Raft and the disk have their own log lines. */
+    private boolean breaksPath(Trouble trouble, Health health) {
+        return switch (trouble.kind()) {
+            case REQUESTS_FAIL, PORT_STALLED -> true;
+            case CERTIFICATE_EXPIRES ->
+                health.certificateExpires().filter(Instant.now()::isAfter).isPresent();
+            case CERTIFICATE_INVALID ->
+                security.certificates()
+                        .flatMap(it -> it.notValidYet(Instant.now()))
+                        .isPresent();
+            default -> false;
+        };
+    }
+
+    private Optional<Trouble> expiringTokens() {
+        return HealthRule.tokens(security.access().nearTokenEnds(), Instant.now());
+    }
+
+    /** The message contains the number of days, so it is logged once a day. */
+    private void warnOfTokens() {
+        Optional<Trouble> warning = expiringTokens();
+        if (warning.isPresent() && !warning.equals(lastTokenWarning)) {
+            LOG.warn(
+                    "Clients will soon be refused: {}; see 'holdfast auth list'",
+                    warning.get().message());
+        }
+        lastTokenWarning = warning;
+    }
+
+    private void warnOfHeap() {
+        Optional<Trouble> tooSmall = cluster.memory().heapTooSmall(StoreMemory.heapMib());
+        if (tooSmall.isPresent() && !wasHeapTooSmall) {
+            LOG.warn("This node can run out of memory: {}", tooSmall.get().message());
+        }
+        wasHeapTooSmall = tooSmall.isPresent();
+    }
+}

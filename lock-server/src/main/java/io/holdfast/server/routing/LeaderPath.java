@@ -1,0 +1,106 @@
+package io.holdfast.server.routing;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.core.LockTable;
+import io.holdfast.server.access.Admission;
+import io.holdfast.server.access.Caller;
+import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.health.RequestProbe;
+import io.holdfast.v1.ClusterServiceGrpc;
+import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.ListMembersRequest;
+import io.holdfast.v1.ListMembersResponse;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
+
+/**
+ * Sends the requests of a {@link RequestProbe} through the router, like those of a client. Each is a linearizable read,
+ * which passes the proposer of the leader and writes nothing to the log. Nodes of all versions know its method.
+ */
+public final class LeaderPath implements RequestProbe.Path {
+    /** Not {@link LeaderRouter#OWN_REQUEST}, because that has a connection of its own. */
+    private static final Context LIKE_A_CLIENT = Context.ROOT.withValue(Admission.CURRENT, () -> Caller.NODE);
+
+    private final LeaderRouter router;
+    private final Cluster cluster;
+    private final LongSupplier commits;
+
+    // Only for the thread that polls the probe.
+    private long lastCommits;
+
+    /**
+     * Creates the path of one node.
+     *
+     * @param commits counts the log entries that this node has committed as the leader
+     */
+    public LeaderPath(LeaderRouter router, Cluster cluster, LongSupplier commits) {
+        this.router = router;
+        this.cluster = cluster;
+        this.commits = commits;
+    }
+
+    /** At the leader, the commands of doors do not pass the router. */
+    @Override
+    public boolean takeSuccess() {
+        long before = lastCommits;
+        lastCommits = commits.getAsLong();
+        return router.takeSuccess() || lastCommits != before;
+    }
+
+    @Override
+    public CompletionStage<Optional<String>> send(Duration timeout) {
+        Result result = new Result();
+        LeaderRouter.withTimeout(LIKE_A_CLIENT, timeout.toMillis())
+                .run(() -> router.read(
+                        ClusterServiceGrpc.getListMembersMethod(),
+                        ListMembersRequest.getDefaultInstance(),
+                        result,
+                        request -> LockTable::appliedIndex,
+                        answer -> ListMembersResponse.getDefaultInstance()));
+        return result.failure;
+    }
+
+    @Override
+    public CompletionStage<Boolean> isLeaderServing(Duration timeout) {
+        Cluster.View view = cluster.view();
+        Optional<Cluster.Member> leader = view.leader().filter(it -> view.role() != Cluster.Role.LEADER);
+        return leader.isEmpty()
+                ? CompletableFuture.completedFuture(false)
+                : router.ask(
+                                leader.get(),
+                                HealthGrpc.getCheckMethod(),
+                                HealthCheckRequest.getDefaultInstance(),
+                                timeout)
+                        .handle((answer, failure) -> failure == null && answer.getStatus() == ServingStatus.SERVING);
+    }
+
+    private static final class Result implements StreamObserver<ListMembersResponse> {
+        final CompletableFuture<Optional<String>> failure = new CompletableFuture<>();
+
+        @Override
+        public void onNext(ListMembersResponse response) {}
+
+        @Override
+        public void onCompleted() {
+            failure.complete(Optional.empty());
+        }
+
+        /** A refusal because of load shows that the path works. */
+        @Override
+        public void onError(Throwable error) {
+            failure.complete(
+                    StatusMapper.reason(error).equals(Optional.of(ErrorReason.OVERLOADED))
+                            ? Optional.empty()
+                            : Optional.of(
+                                    String.valueOf(Status.fromThrowable(error).getDescription())));
+        }
+    }
+}
