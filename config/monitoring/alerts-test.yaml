@@ -233,3 +233,49 @@ tests:
       - <<: *firing
         exp_samples:
           - { labels: '{alertname="HoldfastUnreachable", cluster="a", severity="critical"}', value: 1 }
+  - name: a follower of a cannot forward, and loses its audit log; b has only a few errors
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="a", instance="a2"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'holdfast_leading{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_ready{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'holdfast_ready{job="holdfast", cluster="a", instance="a2"}', values: 0x30 }
+      - { series: 'holdfast_ready{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_trouble{job="holdfast", cluster="a", instance="a2", kind="AUDIT_FAILED"}', values: 1x30 }
+      - { series: 'holdfast_trouble{job="holdfast", cluster="b", instance="b1", kind="DISK_SLOW"}', values: 1x30 }
+      - { series: 'holdfast_port_requests_total{job="holdfast", cluster="a", instance="a2", port="redis"}', values: 0+60x30 }
+      - { series: 'holdfast_port_errors_total{job="holdfast", cluster="a", instance="a2", port="redis"}', values: 0+60x30 }
+      - { series: 'holdfast_port_requests_total{job="holdfast", cluster="b", instance="b1", port="redis"}', values: 0+600x30 }
+      - { series: 'holdfast_port_errors_total{job="holdfast", cluster="b", instance="b1", port="redis"}', values: 0+6x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastNodeNotReady", cluster="a", severity="critical"}', value: 1 }
+          - { labels: '{alertname="HoldfastPortErrors", cluster="a", severity="warning"}', value: 1 }
+          - { labels: '{alertname="HoldfastLogLost", cluster="a", severity="warning"}', value: 1 }
+  - name: a lock of a is stuck; the waits of b are short
+    interval: 1m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x30 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x30 }
+      - { series: 'holdfast_longest_wait_seconds{job="holdfast", cluster="a", instance="a1", protocol="etcd"}', values: 0+60x30 }
+      - { series: 'holdfast_longest_wait_seconds{job="holdfast", cluster="b", instance="b1", protocol="etcd"}', values: 45x30 }
+    promql_expr_test:
+      - <<: *firing
+        exp_samples:
+          - { labels: '{alertname="HoldfastLongWait", cluster="a", severity="warning"}', value: 1 }
+  - name: the last backup of a is 30 hours old; the node of b has restarted since its backup of 10 hours ago
+    interval: 4m
+    input_series:
+      - { series: 'up{job="holdfast", cluster="a", instance="a1"}', values: 1x460 }
+      - { series: 'up{job="holdfast", cluster="b", instance="b1"}', values: 1x460 }
+      - { series: 'holdfast_backup_last_success_timestamp_seconds{job="holdfast", cluster="a", instance="a1"}', values: 60x460 }
+      - { series: 'holdfast_backup_last_success_timestamp_seconds{job="holdfast", cluster="b", instance="b1"}', values: 60x299 72000x20 0x140 }
+    promql_expr_test:
+      - <<: *firing
+        eval_time: 30h
+        exp_samples:
+          - { labels: '{alertname="HoldfastBackupOld", cluster="a", severity="warning"}', value: 1 }

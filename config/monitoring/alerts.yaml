@@ -79,3 +79,34 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "Clients die, freeze or do not reach the cluster" }
+      # Without a leader, no node is ready, and HoldfastNoLeader says so.
+      - alert: HoldfastNodeNotReady
+        expr: holdfast_ready{job="holdfast"} == 0 and on (cluster) max by (cluster) (holdfast_leading{job="holdfast"}) == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "This node runs, but cannot answer its clients: run holdfast doctor" }
+      - alert: HoldfastPortErrors
+        expr: >-
+          rate(holdfast_port_errors_total{job="holdfast"}[5m]) > 0.05 * rate(holdfast_port_requests_total{job="holdfast"}[5m])
+          and rate(holdfast_port_errors_total{job="holdfast"}[5m]) > 0.01
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "More than 5 % of the requests at this port fail: see holdfast doctor, and the logs of its clients" }
+      - alert: HoldfastLongWait
+        expr: max by (cluster, protocol) (holdfast_longest_wait_seconds{job="holdfast"}) > 600
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "A client has waited 10 minutes for a lock: holdfast doctor shows a stuck holder or a deadlock" }
+      # A node forgets its last backup when it restarts, so Prometheus remembers it. A new cluster gets two hours.
+      - alert: HoldfastBackupOld
+        expr: >-
+          time() - max by (cluster) (max_over_time(holdfast_backup_last_success_timestamp_seconds{job="holdfast"}[26h]))
+          > 26 * 3600 and on (cluster) max by (cluster) (up{job="holdfast"}) == 1
+        for: 2h
+        labels: { severity: warning }
+        annotations: { summary: "No node has sent a backup for more than a day: check the job that makes them" }
+      - alert: HoldfastLogLost
+        expr: holdfast_trouble{job="holdfast", kind=~"AUDIT_FAILED|LOG_STALLED"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "This node cannot write its log or its audit log: run holdfast doctor" }
