@@ -251,14 +251,20 @@ public final class StateStore implements AutoCloseable {
      * Reads all files of the newest checkpoint. Later checkpoints share them, and would have the same damage.
      *
      * @throws DamagedDataException if a file is damaged or cannot be read
+     * @throws IOException if this process cannot open any more files
      */
-    public void verifyNewest() throws DamagedDataException {
+    public void verifyNewest() throws IOException {
         try {
             Optional<Checkpoint> newest = newest();
             if (newest.isPresent()) {
                 newest.get().verify();
             }
         } catch (IOException e) {
+            // Java has no exception of its own for EMFILE and ENFILE.
+            if (String.valueOf(e.getMessage()).contains("Too many open files")) {
+                throw new IOException("the snapshot cannot be read, because the limit of open files is reached: raise"
+                        + " it (LimitNOFILE, ulimit -n), or close connections of clients (" + e.getMessage() + ")");
+            }
             if (!isPaused()) {
                 throw e instanceof DamagedDataException damaged
                         ? damaged

@@ -216,7 +216,7 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    private void verify() throws DamagedDataException {
+    private void verify() throws IOException {
         if (!isDamaged) {
             store.verifyNewest();
         }
