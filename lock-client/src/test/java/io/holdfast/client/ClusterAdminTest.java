@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.grpc.Status;
+import io.holdfast.client.spi.Agenda;
+import io.holdfast.client.spi.ClientPorts;
 import io.holdfast.v1.BackupResponse;
 import io.holdfast.v1.ErrorReason;
 import java.io.ByteArrayOutputStream;
@@ -144,6 +146,18 @@ class ClusterAdminTest {
         assertThat(backup.index()).isEqualTo(42);
         assertThat(backup.bytes()).isEqualTo(5);
         assertThat(backup.sha256()).startsWith("e4b3e9a6").hasSize(64);
+    }
+
+    @Test
+    void a_backup_names_the_cause_if_no_node_answers() {
+        try (HoldfastClient lonely = HoldfastClient.builder()
+                .endpoints(List.of(FakeMembers.DEAD))
+                .ports(new ClientPorts(clock, Agenda.thread(), new FakeMembers(), AsyncCalls.threads()))
+                .build()) {
+            assertThatExceptionOfType(HoldfastException.Unavailable.class)
+                    .isThrownBy(() -> lonely.admin().backup(Optional.empty(), file, (bytes, of) -> {}))
+                    .withMessageMatching("no node answered within \\d+ ms \\(.*:1: no answer: .+\\); see: .*");
+        }
     }
 
     @Test

@@ -16,11 +16,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -123,7 +125,7 @@ public final class ClusterSurvey {
      * @throws HoldfastException.Unavailable if the member does not answer
      */
     public String endpointOf(String nodeId) throws InterruptedException {
-        return search("node " + nodeId, status -> {
+        return search("node " + nodeId + " did not answer", status -> {
             Optional<ClusterStatus.Node> node =
                     status.nodes().stream().filter(it -> it.id().equals(nodeId)).findFirst();
             if (node.isEmpty() && status.nodes().stream().anyMatch(ClusterStatus.Node::isReachable)) {
@@ -140,7 +142,7 @@ public final class ClusterSurvey {
      */
     public String endpointForBackup() throws InterruptedException {
         return search(
-                "any node",
+                "no node answered",
                 status -> status.nodes().stream()
                         .filter(ClusterStatus.Node::isReachable)
                         .max(Comparator.comparing(
@@ -149,21 +151,39 @@ public final class ClusterSurvey {
                                 .thenComparing(ClusterStatus.Node::appliedIndex)));
     }
 
-    private String search(String what, Function<ClusterStatus, Optional<ClusterStatus.Node>> choice)
+    private String search(String failure, Function<ClusterStatus, Optional<ClusterStatus.Node>> choice)
             throws InterruptedException {
         long end = clock.nanoTime() + router.timeout().toNanos();
         while (true) {
-            Optional<ClusterStatus.Node> found = choice.apply(withoutDigests());
+            ClusterStatus status = withoutDigests();
+            Optional<ClusterStatus.Node> found = choice.apply(status);
             if (found.isPresent()) {
                 return found.get().endpoint();
             }
             if (clock.nanoTime() - end >= 0) {
                 throw new HoldfastException.Unavailable(
                         false,
-                        what + " did not answer within " + router.timeout().toMillis() + " ms" + Router.NEXT_STEP);
+                        failure + " within " + router.timeout().toMillis() + " ms" + causes(status) + Router.NEXT_STEP);
             }
             clock.sleep(SEARCH_PAUSE_NANOS);
         }
+    }
+
+    /** {@return why nodes did not answer, in parentheses; each cause appears once} */
+    private static String causes(ClusterStatus status) {
+        Map<String, List<String>> endpoints = new LinkedHashMap<>();
+        for (ClusterStatus.Node node : status.nodes()) {
+            if (!node.isReachable()) {
+                node.health()
+                        .troubles()
+                        .forEach(trouble -> endpoints
+                                .computeIfAbsent(trouble.message(), message -> new ArrayList<>())
+                                .add(node.endpoint()));
+            }
+        }
+        StringJoiner causes = new StringJoiner("; ", " (", ")").setEmptyValue("");
+        endpoints.forEach((cause, nodes) -> causes.add(String.join(", ", nodes) + ": " + cause));
+        return causes.toString();
     }
 
     private Map<String, Answer> askAll(boolean withDigest) {
