@@ -202,6 +202,7 @@ final class OperatorsIT {
         Path backup = folder.resolve("monday.zip");
         var held = holdfast("acquire", "restored/1", "--ttl", "10m", "--owner", "A");
         assertThat(held.code()).isZero();
+        long monthLong = token(holdfast("acquire", "restored/month", "--ttl", "30d"));
 
         CommandLineRun made = holdfast("backup", backup.toString());
         assertThat(made.out())
@@ -242,6 +243,8 @@ final class OperatorsIT {
         assertThat(CommandLineRun.of(confirmed).out())
                 .startsWith("restored   n1 of cluster next, in " + folder.resolve("new") + "\nfrom       " + backup)
                 .contains("principals and access tokens that were removed after the backup work again")
+                .contains("\nholds      1 with more than an hour left")
+                .containsPattern("\n +restored/month +" + monthLong + " +(29|30)d")
                 .endsWith("\nnext       start the node\n");
         assertThat(CommandLineRun.of(confirmed)).satisfies(it -> {
             assertThat(it.code()).isEqualTo(2);
@@ -263,18 +266,28 @@ final class OperatorsIT {
         }
 
         // This cluster is lost, too, and the same file is restored again.
-        Files.move(folder.resolve("new"), folder.resolve("lost"));
+        String[] tooEarly = {
+            "restore", backup.toString(), "--config", config.toString(), "--force-new-epoch", "--replace", "--epoch=1"
+        };
+        assertThat(CommandLineRun.of(tooEarly).err()).contains("nothing was restored");
+        assertThat(folder.resolve("new/identity")).exists();
         String epoch = Long.toString(Instant.now().getEpochSecond() + 1);
         assertThat(CommandLineRun.of(
-                                "restore",
-                                backup.toString(),
-                                "--config",
-                                config.toString(),
-                                "--force-new-epoch",
-                                "--epoch",
-                                epoch)
-                        .code())
-                .isZero();
+                        "restore",
+                        backup.toString(),
+                        "--config",
+                        config.toString(),
+                        "--force-new-epoch",
+                        "--replace",
+                        "--output=json",
+                        "--epoch",
+                        epoch))
+                .satisfies(it -> {
+                    assertThat(it.err()).contains("the old data is now in " + folder.resolve("new.aside-"));
+                    assertThat(it.out())
+                            .contains("\"longHoldCount\":1,\"longHolds\":[{\"name\":\"restored/month\",\"token\":\""
+                                    + monthLong + "\"");
+                });
         try (Node again = Node.start(ConfigFile.load(config), reason -> {})) {
             assertThat(again).isNotNull();
             assertThat(token(CommandLineRun.of("acquire", "restored/2", "--endpoints", at, "--timeout", "60s")))

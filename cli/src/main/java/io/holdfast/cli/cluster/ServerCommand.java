@@ -22,6 +22,7 @@ import picocli.CommandLine.Option;
             "config/holdfast.yaml shows all settings. $HOLDFAST_SERVER_OPTS contains more JVM options.",
             "A leader transfers its leadership before it stops, which takes less than 5 seconds. A second signal"
                     + " stops it at once.",
+            "If root runs a node in the folder of another user, that user gets the new files when the node stops.",
             "A node waits up to 2 minutes until this machine has its name and address.",
             "'holdfast doctor --config FILE' checks more than --check: also ports, disk and folder.",
             "Exit code: 0 stopped by a signal, or --check found nothing wrong, 2 bad configuration, 70 the node"
@@ -29,7 +30,8 @@ import picocli.CommandLine.Option;
             "",
             "Examples:",
             "  holdfast server --config config/one-machine/n1.yaml",
-            "  HOLDFAST_SERVER_OPTS=-Xmx2g holdfast server --config /etc/holdfast/node.yaml"
+            "  HOLDFAST_SERVER_OPTS=-Xmx2g holdfast server --config /etc/holdfast/node.yaml",
+            "  holdfast server --config /etc/holdfast/node.yaml --rejoin --no-start"
         })
 public final class ServerCommand implements Callable<Integer> {
     @Option(names = "--config", paramLabel = "FILE", required = true, description = "The configuration of the node.")
@@ -41,6 +43,11 @@ public final class ServerCommand implements Callable<Integer> {
                     "Move the old data folder to <data>.aside-<time> and copy the state from the other members. Use it"
                             + " once, not in a service file.")
     private boolean isRejoining;
+
+    @Option(
+            names = "--no-start",
+            description = "With --rejoin: only move the data folder. Then start the service, which copies the state.")
+    private boolean isOnlyPreparing;
 
     @Option(names = "--check", description = "Only check the configuration.")
     private boolean isChecking;
@@ -66,8 +73,14 @@ public final class ServerCommand implements Callable<Integer> {
             }
             System.setProperty("holdfast.log.format", format); // for logback.xml, which the first logger reads
         }
+        if (isOnlyPreparing && !isRejoining) {
+            throw CommandFailure.usage("no-start", "--no-start needs --rejoin; --check only checks the configuration");
+        }
         if (isChecking) {
             return ForegroundNode.check(config, Printer.out(), Printer.err());
+        }
+        if (isOnlyPreparing) {
+            return ForegroundNode.prepareRejoin(config, Printer.err());
         }
         ProcessOutput.install();
         return ForegroundNode.run(

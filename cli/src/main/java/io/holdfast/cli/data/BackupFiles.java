@@ -3,11 +3,15 @@ package io.holdfast.cli.data;
 import io.holdfast.cli.options.OutputOptions;
 import io.holdfast.cli.output.ByteSize;
 import io.holdfast.cli.output.CommandFailure;
+import io.holdfast.cli.output.Durations;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.JsonObject;
+import io.holdfast.cli.output.Printer;
+import io.holdfast.cli.output.TextTable;
 import io.holdfast.client.BackupInfo;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
+import io.holdfast.server.backup.LongHolds;
 import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.backup.Sha256;
 import io.holdfast.server.backup.UnusableBackupException;
@@ -145,6 +149,7 @@ final class BackupFiles {
             Path backup,
             Path config,
             boolean isConfirmed,
+            boolean isReplacing,
             OptionalLong epoch,
             Function<List<String>, String> typed,
             OutputOptions output) {
@@ -155,6 +160,11 @@ final class BackupFiles {
                     throw notConfirmed(
                             BackupReader.verify(backup),
                             epoch.isEmpty() && node.members().size() > 1);
+                }
+                if (isReplacing) {
+                    BackupRestorer.moveOldDataAside(backup, node, epoch)
+                            .ifPresent(it -> Printer.note(
+                                    "holdfast: the old data is now in " + it + "; nothing of it was deleted"));
                 }
                 BackupRestorer.Restored restored = BackupRestorer.run(backup, node, epoch);
                 return output.print(json(backup, node, restored), text(backup, node, restored));
@@ -195,11 +205,34 @@ final class BackupFiles {
                 + "\ncluster id " + restored.clusterId()
                 + warning(restored).map(it -> "\nwarning    " + it).orElse("")
                 + "\naccess     " + ACCESS_WARNING
+                + text(restored.longHolds())
                 + "\nnext       "
                 + (others.isEmpty()
                         ? "start the node"
                         : "restore " + others + " from the same file with --epoch " + restored.epoch()
                                 + ", then start all nodes");
+    }
+
+    private static String text(LongHolds holds) {
+        if (holds.count() == 0) {
+            return "";
+        }
+        List<List<String>> rows = holds.first().stream()
+                .map(it -> List.of(it.name(), Long.toString(it.token()), Durations.text(it.remaining()), it.label()))
+                .toList();
+        int more = holds.count() - rows.size();
+        String table = TextTable.of(List.of("LOCK", "TOKEN", "REMAINING", "HOLDER"), rows)
+                + (more == 0 ? "" : "\nand " + more + " more, which 'holdfast list' shows");
+        return "\nholds      " + holds.count() + " with more than an hour left; after the start, revoke those that"
+                + " their clients no longer use\n" + table.indent(11).stripTrailing();
+    }
+
+    private static JsonObject json(LongHolds.Listed hold) {
+        return new JsonObject()
+                .put("name", hold.name())
+                .put("token", hold.token())
+                .put("label", hold.label())
+                .put("remainingMs", hold.remaining());
     }
 
     private static Optional<String> warning(BackupRestorer.Restored restored) {
@@ -226,6 +259,12 @@ final class BackupFiles {
                 .put("epoch", restored.epoch())
                 .put("warning", warning(restored).orElse(""))
                 .put("accessWarning", ACCESS_WARNING)
+                .put("longHoldCount", restored.longHolds().count())
+                .put(
+                        "longHolds",
+                        restored.longHolds().first().stream()
+                                .map(BackupFiles::json)
+                                .toList())
                 .put("digest", facts.digest());
     }
 }

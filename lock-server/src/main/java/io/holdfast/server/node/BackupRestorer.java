@@ -2,6 +2,7 @@ package io.holdfast.server.node;
 
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
+import io.holdfast.server.backup.LongHolds;
 import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.backup.RestoreEpoch.BadEpochException;
 import io.holdfast.server.backup.UnusableBackupException;
@@ -39,6 +40,7 @@ public final class BackupRestorer {
     private final ServerConfig config;
 
     private final OptionalLong givenEpoch;
+    private LongHolds longHolds = LongHolds.NONE;
 
     private BackupRestorer(Path backup, ServerConfig config, OptionalLong givenEpoch) {
         this.givenEpoch = givenEpoch;
@@ -53,8 +55,27 @@ public final class BackupRestorer {
      * @param index the log index after which the new cluster continues
      * @param epoch the epoch, as a Unix time
      * @param clusterId the id of the new cluster, which must be the same on all members
+     * @param longHolds the holds that the operator may have to revoke
      */
-    public record Restored(BackupManifest backup, long index, long epoch, String clusterId) {}
+    public record Restored(BackupManifest backup, long index, long epoch, String clusterId, LongHolds longHolds) {}
+
+    /**
+     * Renames the data folder of a stopped node, so that a backup can be restored in its place. Checks the backup and
+     * the epoch first, because nodes that are left without data would start a new cluster.
+     *
+     * @param backup the backup file
+     * @param config the configuration of the node
+     * @param epoch as for {@link #run}
+     * @return the new name of the old folder; empty if there was no data
+     * @throws StartException if the node runs, or the folder is not that of this node
+     * @throws BadEpochException if the epoch is missing or cannot be used
+     * @throws IOException if the backup is damaged or cannot be read
+     */
+    public static Optional<Path> moveOldDataAside(Path backup, ServerConfig config, OptionalLong epoch)
+            throws StartException, BadEpochException, IOException {
+        var unused = new BackupRestorer(backup, config, epoch).epoch(BackupReader.verify(backup));
+        return DataFolder.moveAside(config, Instant.now());
+    }
 
     /**
      * Restores a backup. If this fails, the data folder is empty again.
@@ -100,7 +121,8 @@ public final class BackupRestorer {
         try {
             Path unpacked = Files.createDirectory(work.resolve(UNPACKED));
             BackupManifest manifest = BackupReader.unpack(backup, unpacked);
-            Checkpoint state = BackupSeed.plant(unpacked, work, manifest.facts().cluster(), NodeKeyspaces.ALL, 0);
+            Checkpoint state =
+                    BackupSeed.plant(unpacked, work, manifest.facts().cluster(), NodeKeyspaces.ALL, 0, table -> {});
             checkIndex(backup, manifest, state.index());
             return manifest;
         } catch (DamagedDataException e) {
@@ -118,7 +140,9 @@ public final class BackupRestorer {
             throw DataFolder.refused(
                     config,
                     "is not empty: it contains " + other.get().getFileName()
-                            + "; name an empty or new folder, or move that file away");
+                            + (DataFolder.hasIdentity(config)
+                                    ? "; add --replace to move the data of this node aside"
+                                    : "; name an empty or new folder, or move that file away"));
         }
     }
 
@@ -129,18 +153,13 @@ public final class BackupRestorer {
             Folders.delete(unpacked);
             Files.createDirectory(unpacked);
             BackupManifest manifest = BackupReader.unpack(backup, unpacked);
-            RestoreEpoch epoch = RestoreEpoch.choose(
-                    givenEpoch,
-                    manifest.facts().index(),
-                    manifest.createdAt(),
-                    config.members().size(),
-                    Instant.now());
+            RestoreEpoch epoch = epoch(manifest);
             ClusterId id = plant(manifest, unpacked, epoch.indexesAhead());
             Folders.delete(unpacked);
             // Last, because a node can start from the folder after this.
             DataFolder.claim(config);
             isDone = true;
-            return new Restored(manifest, id.index(), epoch.seconds(), id.value());
+            return new Restored(manifest, id.index(), epoch.seconds(), id.value(), longHolds);
         } finally {
             if (!isDone) {
                 clear();
@@ -148,11 +167,24 @@ public final class BackupRestorer {
         }
     }
 
+    private RestoreEpoch epoch(BackupManifest manifest) throws BadEpochException {
+        return RestoreEpoch.choose(
+                givenEpoch,
+                manifest.facts().index(),
+                manifest.createdAt(),
+                config.members().size(),
+                Instant.now());
+    }
+
     private ClusterId plant(BackupManifest manifest, Path unpacked, long indexesAhead) throws IOException {
         ClusterId id;
         try {
             id = RaftSeed.plant(
-                    RaftConnector.raftConfig(config, PeerTls.none()), unpacked, indexesAhead, seed(manifest));
+                    RaftConnector.raftConfig(config, PeerTls.none()),
+                    unpacked,
+                    indexesAhead,
+                    seed(manifest),
+                    table -> longHolds = LongHolds.of(table));
         } catch (DamagedDataException e) {
             throw noSnapshot(backup, e);
         }

@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The data folder of a node, locked for this process until it is closed. The file {@code identity} says to which node
- * it belongs.
+ * it belongs. If root uses the folder of a service, the {@linkplain FolderOwner user of the service} gets the new
+ * files.
  */
 final class DataFolder implements AutoCloseable {
     /** The newest layout of the folder that this version can read. */
@@ -46,8 +48,12 @@ final class DataFolder implements AutoCloseable {
 
     private final FileChannel lockFile;
     private final FileLock lock;
+    private final Path folder;
+    private final Optional<FolderOwner> owner;
 
-    private DataFolder(FileChannel lockFile, FileLock lock) {
+    private DataFolder(Path folder, Optional<FolderOwner> owner, FileChannel lockFile, FileLock lock) {
+        this.folder = folder;
+        this.owner = owner;
         this.lockFile = lockFile;
         this.lock = lock;
     }
@@ -69,7 +75,7 @@ final class DataFolder implements AutoCloseable {
             }
             return taken;
         } catch (IOException e) {
-            throw refused(config, "cannot be used: " + e);
+            throw unusable(config, "cannot be used: ", e);
         }
     }
 
@@ -112,16 +118,24 @@ final class DataFolder implements AutoCloseable {
             }
             return isInUse(folder.resolve(LOCK));
         } catch (IOException e) {
-            throw refused(config, "cannot be used: " + e);
+            throw unusable(config, "cannot be used: ", e);
         }
+    }
+
+    /** {@return an exception that names the owner of a file instead of the failure, if that is the cause} */
+    private static StartException unusable(ServerConfig config, String what, IOException cause) {
+        Optional<String> owner =
+                cause instanceof AccessDeniedException ? FolderOwner.problem(config.data()) : Optional.empty();
+        return refused(config, what + owner.orElse(cause.toString()));
     }
 
     private static void requireWritable(ServerConfig config, Path folder) throws IOException, StartException {
         if (!Files.isWritable(folder) || !Files.isReadable(folder) || !Files.isExecutable(folder)) {
+            String denied = "user " + System.getProperty("user.name") + " may not write to " + folder
+                    + ", which belongs to " + Files.getOwner(folder);
             throw refused(
                     config,
-                    "cannot be used: user " + System.getProperty("user.name") + " may not write to " + folder
-                            + ", which belongs to " + Files.getOwner(folder));
+                    "cannot be used: " + FolderOwner.problem(config.data()).orElse(denied));
         }
     }
 
@@ -136,6 +150,11 @@ final class DataFolder implements AutoCloseable {
             }
             return lock == null;
         }
+    }
+
+    /** {@return whether the folder has been assigned to a node} */
+    static boolean hasIdentity(ServerConfig config) {
+        return Files.exists(config.data().resolve(IDENTITY));
     }
 
     /** Assigns the folder to this node. */
@@ -156,7 +175,7 @@ final class DataFolder implements AutoCloseable {
     static Optional<Path> moveAside(ServerConfig config, Instant now) throws StartException {
         Path folder = config.data();
         try {
-            if (Files.notExists(folder) || otherFile(folder, Set.of()).isEmpty()) {
+            if (Files.notExists(folder) || otherFile(folder, HARMLESS).isEmpty()) {
                 return Optional.empty();
             }
             if (Files.notExists(folder.resolve(IDENTITY))) {
@@ -168,18 +187,23 @@ final class DataFolder implements AutoCloseable {
                 checkOwner(config);
                 Path aside = folder.resolveSibling(folder.getFileName() + ".aside-" + ASIDE.format(now));
                 Files.move(folder, aside, StandardCopyOption.ATOMIC_MOVE);
+                if (taken.owner.isPresent()) {
+                    create(folder); // the user of the service may not be allowed to
+                    taken.owner.get().receive(aside);
+                }
                 Folders.force(aside.resolveSibling(""));
                 return Optional.of(aside);
             } finally {
                 taken.close();
             }
         } catch (IOException e) {
-            throw refused(config, "cannot be moved aside: " + e);
+            throw unusable(config, "cannot be moved aside: ", e);
         }
     }
 
     /** Locks the folder, also if it belongs to another node. */
     static DataFolder take(ServerConfig config) throws IOException, StartException {
+        Optional<FolderOwner> owner = FolderOwner.otherThanRoot(config.data());
         create(config.data());
         FileChannel channel =
                 FileChannel.open(config.data().resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -188,7 +212,7 @@ final class DataFolder implements AutoCloseable {
             channel.close();
             throw refused(config, "is in use by another process; two nodes must not share a folder");
         }
-        return new DataFolder(channel, lock);
+        return new DataFolder(config.data(), owner, channel, lock);
     }
 
     private static void create(Path folder) throws IOException {
@@ -259,7 +283,10 @@ final class DataFolder implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        lock.release();
-        lockFile.close();
+        try (lockFile) {
+            if (owner.isPresent() && lock.isValid() && Files.exists(folder)) {
+                owner.get().receive(folder);
+            }
+        }
     }
 }

@@ -120,6 +120,23 @@ public final class ForegroundNode {
         }
     }
 
+    /**
+     * Renames the data folder of a stopped node, so that its next start copies the state from the other members.
+     *
+     * @param file the configuration
+     * @param err receives the new name of the folder, or the reason why it was not renamed
+     * @return the exit code of the process
+     */
+    public static int prepareRejoin(Path file, PrintStream err) {
+        try {
+            moveAside(ConfigFile.load(file), err);
+            return STOPPED;
+        } catch (ConfigException | StartException e) {
+            print(e, err);
+            return NOT_STARTED;
+        }
+    }
+
     private static void print(Exception problem, PrintStream err) {
         err.println("holdfast: " + problem.getMessage());
     }
@@ -130,7 +147,7 @@ public final class ForegroundNode {
         try {
             ServerConfig config = ConfigFile.load(file);
             if (rejoin) {
-                moveAside(config);
+                moveAside(config, err);
             }
             Optional<Node> started = start(config);
             if (started.isEmpty()) {
@@ -162,7 +179,7 @@ public final class ForegroundNode {
                 return Optional.of(Node.start(config, reason -> endings.add(new Ending.Failure(reason))));
             } catch (StartException e) {
                 if (!e.isAddressMissing() || System.nanoTime() - end >= 0) {
-                    throw e;
+                    throw withOwnerProblem(config, e);
                 }
                 if (isFirst) {
                     LOG.warn(
@@ -177,7 +194,16 @@ public final class ForegroundNode {
         }
     }
 
-    private void moveAside(ServerConfig config) throws StartException {
+    /** A file of another user deep in the data folder causes errors that do not name its owner. */
+    private static StartException withOwnerProblem(ServerConfig config, StartException failure) {
+        String message = String.valueOf(failure.getMessage());
+        return FolderOwner.problem(config.data())
+                .filter(problem -> !message.contains(problem))
+                .map(problem -> new StartException(message + "\n" + problem))
+                .orElse(failure);
+    }
+
+    private static void moveAside(ServerConfig config, PrintStream err) throws StartException {
         Optional<Path> aside = DataFolder.moveAside(config, Instant.now());
         err.println(aside.map(it -> "holdfast: the old data is now in " + it + "; nothing of it was deleted")
                 .orElse("holdfast: there is no old data in " + config.data() + " to move aside"));

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Checks whether a node can start on this machine, without starting it. */
 public final class StartCheck {
@@ -62,6 +63,13 @@ public final class StartCheck {
      * @throws StartException if the node cannot use the folder
      */
     public static boolean isFolderInUse(ServerConfig config) throws StartException {
-        return DataFolder.inspect(config);
+        if (DataFolder.inspect(config)) {
+            return true;
+        }
+        Optional<String> owner = FolderOwner.problem(config.data());
+        if (owner.isPresent()) {
+            throw DataFolder.refused(config, "cannot be used: " + owner.get());
+        }
+        return false;
     }
 }

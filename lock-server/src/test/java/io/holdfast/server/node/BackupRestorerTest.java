@@ -70,7 +70,7 @@ class BackupRestorerTest {
                 .isThrownBy(() -> BackupRestorer.run(backup, config, OptionalLong.empty()))
                 .withMessage(
                         config.file() + ": data is " + config.data()
-                                + ", which is not empty: it contains identity; name an empty or new folder, or move that file away");
+                                + ", which is not empty: it contains identity; add --replace to move the data of this node aside");
         assertThat(names()).containsExactly("identity", "lock");
     }
 

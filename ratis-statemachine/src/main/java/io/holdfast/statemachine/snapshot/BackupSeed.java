@@ -1,5 +1,6 @@
 package io.holdfast.statemachine.snapshot;
 
+import io.holdfast.core.LockTable;
 import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.StoreImage;
 import io.holdfast.core.keyspace.KeyspaceType;
@@ -9,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Creates the first checkpoint of a new cluster from the checkpoint in a backup. */
 public final class BackupSeed {
@@ -28,18 +30,25 @@ public final class BackupSeed {
      * @param cluster name of the new cluster
      * @param keyspaces the types of the keyspaces that the backup can contain
      * @param indexesAhead by how many log indexes the state moves up, which raises the fencing tokens
+     * @param reader can read the state of the backup
      * @return the new checkpoint
      * @throws DamagedDataException if the files are damaged
      * @throws IOException if a newer version wrote the files, or a file cannot be read or written
      */
     public static Checkpoint plant(
-            Path files, Path root, String cluster, List<KeyspaceType> keyspaces, long indexesAhead) throws IOException {
+            Path files,
+            Path root,
+            String cluster,
+            List<KeyspaceType> keyspaces,
+            long indexesAhead,
+            Consumer<LockTable> reader)
+            throws IOException {
         Checkpoint backup = Checkpoint.open(files);
         backup.verify();
         NativeLibrary.load(root.resolve("native"));
         try (LiveStore live = LiveStore.open(root.resolve("live"), Optional.of(backup))) {
-            // Restores the state as a test. Otherwise an error would only appear when the node starts.
-            var unused = live.restore(Limits.DEFAULT, keyspaces);
+            // This also tests the state. Otherwise an error would only appear when the node starts.
+            reader.accept(live.restore(Limits.DEFAULT, keyspaces));
             StoreImage store = live.store();
             long index = store.appliedIndex() + indexesAhead;
             live.write(new Changes(store.at(index).restored(), List.of(), List.of(), List.of()));

@@ -206,7 +206,7 @@ class ClusterIdIT {
             replicas.stopAll();
             for (String id : List.of("n1", "n2")) {
                 replicas.wipe(id);
-                RaftSeed.plant(replicas.config(id), backup, 1L << 34, new byte[0]);
+                RaftSeed.plant(replicas.config(id), backup, 1L << 34, new byte[0], table -> {});
             }
 
             Replica restored = replicas.start("n1");

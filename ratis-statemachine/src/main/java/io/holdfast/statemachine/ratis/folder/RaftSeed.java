@@ -1,5 +1,6 @@
 package io.holdfast.statemachine.ratis.folder;
 
+import io.holdfast.core.LockTable;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
@@ -8,6 +9,7 @@ import io.holdfast.statemachine.snapshot.BackupSeed;
 import io.holdfast.statemachine.snapshot.Checkpoint;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 
 /**
  * Restores a backup: creates the data of a new node from the checkpoint in the backup. Each first member of the new
@@ -23,11 +25,13 @@ public final class RaftSeed {
      * @param files a folder with the files of the checkpoint
      * @param indexesAhead by how many log indexes the state moves up; the same on all first members
      * @param seed what the id of the new cluster is made from; the same on all first members
+     * @param reader can read the state of the backup
      * @return the id of the new cluster, with the log index of the state, after which its log continues
      * @throws IOException if the node has data already, the files are damaged or written by a newer version, or the
      *     data folder cannot be written
      */
-    public static ClusterId plant(RaftNodeConfig config, Path files, long indexesAhead, byte[] seed)
+    public static ClusterId plant(
+            RaftNodeConfig config, Path files, long indexesAhead, byte[] seed, Consumer<LockTable> reader)
             throws IOException {
         GroupFolder group = GroupFolder.of(config);
         if (!group.isEmpty()) {
@@ -35,7 +39,7 @@ public final class RaftSeed {
         }
         Folders.create(group.root());
         Checkpoint checkpoint =
-                BackupSeed.plant(files, group.root(), config.cluster(), config.keyspaces(), indexesAhead);
+                BackupSeed.plant(files, group.root(), config.cluster(), config.keyspaces(), indexesAhead, reader);
         ClusterId id = ClusterId.ofRestore(checkpoint.index(), seed);
         NodeIdentity.write(config.folder(), id);
         SavedMembership.MEMBER.write(config.folder());

@@ -1,0 +1,57 @@
+package io.holdfast.server.backup;
+
+import io.holdfast.core.LockTable;
+import io.holdfast.core.view.HoldView;
+import io.holdfast.core.view.LockView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The holds in a backup that have more than an hour left. Their clients may have released them after the backup, so an
+ * operator may have to revoke them after a restore.
+ *
+ * @param count the number of these holds
+ * @param first the first {@value #MAX_LISTED} of them, in the order of their names
+ */
+public record LongHolds(int count, List<Listed> first) {
+    /** No holds. */
+    public static final LongHolds NONE = new LongHolds(0, List.of());
+
+    private static final int MAX_LISTED = 100;
+    private static final Duration LONG = Duration.ofHours(1);
+    private static final int PAGE = 1_000;
+
+    /**
+     * One hold, without the id of its owner, which is a secret.
+     *
+     * @param name the lock
+     * @param token the fencing token
+     * @param label who holds it, for people; can be empty
+     * @param remaining the remaining time of its lease
+     */
+    public record Listed(String name, long token, String label, Duration remaining) {}
+
+    /** Copies the list. */
+    public LongHolds {
+        first = List.copyOf(first);
+    }
+
+    /** {@return the long holds in a lock table} */
+    public static LongHolds of(LockTable table) {
+        int count = 0;
+        List<Listed> first = new ArrayList<>();
+        for (List<LockView> page = table.locks("", "", PAGE, 0);
+                !page.isEmpty();
+                page = table.locks("", page.getLast().name().value(), PAGE, 0)) {
+            for (HoldView hold :
+                    page.stream().flatMap(lock -> lock.holders().stream()).toList()) {
+                Duration remaining = Duration.ofNanos(hold.remainingNanos());
+                if (remaining.compareTo(LONG) > 0 && ++count <= MAX_LISTED) {
+                    first.add(new Listed(hold.name().value(), hold.token().value(), hold.label(), remaining));
+                }
+            }
+        }
+        return new LongHolds(count, first);
+    }
+}
