@@ -112,6 +112,15 @@ class ProductionSetupIT {
         return new SearchedText(script(recipes)).prompted();
     }
 
+    /** Returns one command of a procedure for hosts, without {@code ssh} and {@code sudo} around it. */
+    private static String command(String page, String heading, String start) throws IOException {
+        String blocks =
+                String.join("", page("docs/operators/" + page).section(heading).shellBlocks());
+        return new SearchedText(blocks.replace("\\\n", ""))
+                .all("(?m)(" + start + ".*?)(?: &&|$)")
+                .getFirst();
+    }
+
     /** Turns lines of a crontab into commands, and moves the files of a recipe into the folder of the test. */
     private static String local(String recipe) {
         return recipe.replaceAll("(?m)^(export )?HOLDFAST_(ENDPOINTS|TLS_CA)=.*\n", "")
@@ -566,9 +575,10 @@ class ProductionSetupIT {
 
     @Test
     void the_recipes_for_backups_work() throws IOException {
-        setup.run(ADMIN, script(Recipes.BACKUP));
+        assertThat(setup.run(ADMIN, script(Recipes.BACKUP))).contains("locks.zip is complete and undamaged");
+        setup.run(ADMIN, local(command("maintenance.md", "Backup by cron", "holdfast backup \"")));
 
-        assertThat(setup.run(ADMIN, "ls backups")).contains("locks.zip").containsPattern("locks-\\d{4}-.*\\.zip");
+        assertThat(setup.run(ADMIN, "ls backups")).containsPattern("locks-\\d{4}-.*\\.zip");
     }
 
     @Test
@@ -829,7 +839,7 @@ class ProductionSetupIT {
                         + setup.address(RAFT + 4) + "' }\n"
                         + "tls: { certificate: tls/n4.pem, key: tls/n4.key, ca: tls/ca.pem, client-ca: tls/ca.pem,"
                         + " raft: required }\n");
-        String add = script(Recipes.NEW_MEMBER)
+        String add = command("maintenance.md", "Add a member", "holdfast cluster add")
                 .replace("lock-4:7401", setup.address(CLIENT + 4))
                 .replace("lock-4:7411", setup.address(RAFT + 4));
 
@@ -872,11 +882,12 @@ class ProductionSetupIT {
                         ProcessHandle.of(pid).flatMap(it -> it.info().command()).isEmpty());
 
         String grantIndex = Long.toString(Long.parseLong(token) / 65_536);
-        // The recipe shows two commands for the same file.
-        String backups = onNode(3, script(Recipes.STOPPED_NODE)).replaceFirst("last-state", "whole-log");
-        assertThat(setup.run(STRANGER, backups.replace("81233", grantIndex)))
+        String backup = onNode(3, command("maintenance.md", "Backup from a stopped node", "holdfast backup"));
+        assertThat(setup.run(STRANGER, backup + " --up-to " + grantIndex))
                 .containsPattern("index +" + grantIndex + ",");
-        try (Running node = setup.begin(STRANGER, "exec " + onNode(3, script(Recipes.REJOIN)))) {
+        String rejoin = onNode(3, command("recovery.md", "A damaged file", "holdfast server"));
+        assertThat(setup.run(STRANGER, rejoin)).contains("the old data is now in");
+        try (Running node = setup.begin(STRANGER, "exec " + rejoin.replace(" --rejoin --no-start", ""))) {
             await().atMost(TIMEOUT)
                     .failFast(() -> assertThat(node.process().isAlive())
                             .as(node.output())
@@ -916,12 +927,11 @@ class ProductionSetupIT {
         setup.run(SHOP, "HOLDFAST_ACCESS_TOKEN_FILE=access-tokens " + payroll);
     }
 
-    /** Restores {@code last-state.zip} into empty folders. The new nodes also get a file with access tokens. */
+    /** Restores {@code locks.zip} on all nodes. The new nodes also get a file with access tokens. */
     private static void restoreAllNodes() throws IOException {
-        setup.run(STRANGER, "holdfast down --data cluster\nrm -r cluster/n?/data\n" + script(Recipes.TOKEN_FILE));
-        String restore = script(Recipes.RESTORE)
-                .replace("FILE", "last-state.zip")
-                .replace("NUMBER", setup.run(STRANGER, "date +%s").strip());
+        setup.run(STRANGER, "holdfast down --data cluster\n" + script(Recipes.TOKEN_FILE));
+        String restore = command("maintenance.md", "Restore", "holdfast restore")
+                .replace("$epoch", setup.run(STRANGER, "date +%s").strip());
         for (int node = 1; node <= 3; node++) {
             Path config = folder.resolve("cluster/n" + node + "/config.yaml");
             Files.writeString(

@@ -3,6 +3,7 @@ package io.holdfast.acceptance.production;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,11 +31,7 @@ enum Recipes {
     TOKEN_END("docs/operators/security.md", "Tokens with an end date"),
     CERTIFICATES("docs/operators/tls.md", "Certificates"),
     RENEWAL("docs/operators/tls.md", "Replace certificates"),
-    BACKUP("docs/operators/maintenance.md", "Backup"),
-    STOPPED_NODE("docs/operators/maintenance.md", "Backup from a stopped node"),
-    RESTORE("docs/operators/maintenance.md", "Restore"),
-    NEW_MEMBER("docs/operators/maintenance.md", "Add a member"),
-    REJOIN("docs/operators/recovery.md", "A damaged file");
+    BACKUP("docs/operators/maintenance.md", "Backup");
 
     /** Lists the blocks of the manual that the test does not run. */
     static final Path NOT_RUN = Path.of("src/test/resources/recipes-not-run.txt");
@@ -49,7 +46,7 @@ enum Recipes {
         this.headings = String.join("\n", headings);
     }
 
-    /** A line of {@link #NOT_RUN}. */
+    /** A line of {@link #NOT_RUN}. Its start can also be the heading of a section, as in the page. */
     record NotRun(String page, String start, String reason) {
         static List<NotRun> all() throws IOException {
             return Files.readAllLines(NOT_RUN).stream()
@@ -59,8 +56,18 @@ enum Recipes {
                     .toList();
         }
 
-        boolean matches(String pageOfBlock, String block) {
-            return page.equals(pageOfBlock) && block.startsWith(start);
+        boolean matches(Path checkout, String pageOfBlock, String block) {
+            if (!page.equals(pageOfBlock) || !start.startsWith("## ")) {
+                return page.equals(pageOfBlock) && block.startsWith(start);
+            }
+            try {
+                return SearchedText.read(checkout.resolve(page))
+                        .section(start.substring("## ".length()))
+                        .shellBlocks()
+                        .contains(block);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
     }
 
@@ -74,7 +81,7 @@ enum Recipes {
         List<NotRun> notRun = NotRun.all();
         List<String> blocks = headings.lines()
                 .flatMap(heading -> text.section(heading).shellBlocks().stream())
-                .filter(block -> notRun.stream().noneMatch(it -> it.matches(page, block)))
+                .filter(block -> notRun.stream().noneMatch(it -> it.matches(checkout, page, block)))
                 .toList();
         assertThat(blocks).as("the recipes of %s", this).isNotEmpty();
         return blocks;

@@ -26,7 +26,7 @@ class RecipesTest {
                     recipes.blocks(ROOT).forEach(blocks::remove);
                 }
             }
-            blocks.removeIf(block -> notRun.stream().anyMatch(it -> it.matches(page, block)));
+            blocks.removeIf(block -> notRun.stream().anyMatch(it -> it.matches(ROOT, page, block)));
             blocks.forEach(block -> forgotten.add(page + ": " + block));
         }
 
@@ -39,7 +39,9 @@ class RecipesTest {
     void each_listed_recipe_exists_and_has_a_reason() throws IOException {
         for (NotRun listed : NotRun.all()) {
             assertThat(listed.reason()).as(listed.toString()).isNotBlank();
-            assertThat(blocks(listed.page())).as(listed.toString()).anyMatch(it -> listed.matches(listed.page(), it));
+            assertThat(blocks(listed.page()))
+                    .as(listed.toString())
+                    .anyMatch(it -> listed.matches(ROOT, listed.page(), it));
         }
     }
 

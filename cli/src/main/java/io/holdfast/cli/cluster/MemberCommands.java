@@ -8,6 +8,7 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.TextTable;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.client.MemberInfo;
 import io.holdfast.client.Members;
 import java.time.Duration;
@@ -70,6 +71,8 @@ final class MemberCommands {
                 "  holdfast cluster add n4 --client 10.0.0.4:7401 --raft 10.0.0.4:7411"
             })
     static final class Add extends ClientCommand {
+        private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
         @Parameters(index = "0", paramLabel = "ID", description = "The id of the node.")
         private String id = "";
 
@@ -95,6 +98,14 @@ final class MemberCommands {
                 description = "How long it may take to catch up, 1s to 1h (default: 5m).")
         private Duration catchUp = Duration.ofMinutes(5);
 
+        @Option(
+                names = "--wait",
+                paramLabel = "DURATION",
+                defaultValue = "0",
+                converter = Durations.Converter.class,
+                description = "How long to try again while the node is not ready, as during its start (default: 0).")
+        private Duration maxWait = Duration.ZERO;
+
         @Override
         protected ExitCode run(HoldfastClient client) throws InterruptedException {
             if (catchUp.toMillis() < 1_000 || catchUp.compareTo(Duration.ofHours(1)) > 0) {
@@ -104,10 +115,24 @@ final class MemberCommands {
             if (Printer.isWatched()) {
                 Printer.note("waiting until " + id + " has caught up");
             }
-            List<MemberInfo> members =
-                    client.admin().addMember(new MemberInfo(id, clientAddress, raftAddress), catchUp);
+            List<MemberInfo> members = addWhenReady(client);
             remindOfConfigurations();
             return print(json("added", id, members), text("added", id, members));
+        }
+
+        private List<MemberInfo> addWhenReady(HoldfastClient client) throws InterruptedException {
+            long start = System.nanoTime();
+            while (true) {
+                try {
+                    return client.admin().addMember(new MemberInfo(id, clientAddress, raftAddress), catchUp);
+                } catch (HoldfastException.OperationRefused e) {
+                    if (!e.reason().equals("MEMBER_NOT_READY")
+                            || Duration.ofNanos(System.nanoTime() - start).compareTo(maxWait) >= 0) {
+                        throw e;
+                    }
+                }
+                Thread.sleep(RETRY_PAUSE);
+            }
         }
     }
 

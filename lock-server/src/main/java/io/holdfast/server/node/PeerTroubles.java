@@ -76,7 +76,8 @@ final class PeerTroubles {
                     Trouble.Kind.MEMBERS_DIFFER,
                     "the members in " + file + " are " + String.join(", ", inFile)
                             + ", but those of the cluster are " + String.join(", ", describe(view.members()))
-                            + ": correct the file, which the node needs if it loses its disk"));
+                            + ": correct the file, which the node needs if it loses its disk. A file alone"
+                            + " changes no address; see docs/operators/addresses.md"));
         }
         return troubles;
     }

@@ -14,6 +14,7 @@ import io.holdfast.statemachine.ratis.folder.SavedMembership;
 import io.holdfast.statemachine.ratis.folder.StartChecks;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
+import io.holdfast.statemachine.ratis.members.AddressCheck;
 import io.holdfast.statemachine.ratis.members.Bootstrap;
 import io.holdfast.statemachine.ratis.members.MembershipChanges;
 import io.holdfast.statemachine.ratis.members.MembershipResult;
@@ -127,7 +128,9 @@ public final class RaftNode implements AutoCloseable {
             membership = StartChecks.checkWithoutLog(config, membership);
         }
         if (membership == SavedMembership.MEMBER && (hasData || isOnlyMember)) {
-            return startUnchecked(config, stateMachine, RaftSettings.group(config));
+            RaftNode member = startUnchecked(config, stateMachine, RaftSettings.group(config));
+            AddressCheck.warn(config.members(), member.members());
+            return member;
         }
         if (hasData) {
             pendingData.hide();

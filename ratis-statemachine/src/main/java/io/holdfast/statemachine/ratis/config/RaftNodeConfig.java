@@ -98,6 +98,11 @@ public record RaftNodeConfig(
             requireAddress(nodeId, clientAddress);
         }
 
+        /** {@return both addresses, for a message} */
+        public String addresses() {
+            return "client " + clientAddress + " and raft " + raftAddress;
+        }
+
         private static void requireAddress(String nodeId, String address) {
             if (!ADDRESS.matcher(address).matches()) {
                 throw new IllegalArgumentException(

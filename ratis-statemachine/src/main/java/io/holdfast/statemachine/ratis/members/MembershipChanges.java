@@ -78,7 +78,9 @@ public final class MembershipChanges {
                         Reason.ALREADY_MEMBER,
                         member.equals(added)
                                 ? "node " + added.nodeId() + " is already a member"
-                                : "there is already a member " + member + ": remove it first"));
+                                : "node " + added.nodeId() + " is already a member, with " + member.addresses()
+                                        + ": to change its addresses, remove it first; see"
+                                        + " docs/operators/addresses.md"));
             }
             if (member.raftAddress().equals(added.raftAddress())
                     || member.clientAddress().equals(added.clientAddress())) {

@@ -195,7 +195,7 @@ class MembershipChangesIT {
         refused(
                 node.addMember(new RaftNodeConfig.Member("n1", "a:1", "a:2"), PATIENCE),
                 Reason.ALREADY_MEMBER,
-                "remove it first");
+                "node n1 is already a member, with client " + n1.clientAddress() + " and raft " + n1.raftAddress());
         refused(
                 node.addMember(new RaftNodeConfig.Member("n4", n1.raftAddress(), "a:2"), PATIENCE),
                 Reason.ADDRESS_TAKEN,
