@@ -1,0 +1,514 @@
+package io.holdfast.distribution.hosts;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.UUID;
+import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the procedures of the manual exactly as they are printed, on machines with systemd, cron, ssh and a firewall.
+ * The nodes run from the Debian package, as the user of the service, with TLS and permissions. The test itself does
+ * only what the manual says in words, and causes the faults.
+ *
+ * <p>The cluster is installed once. Each test boots a copy of its disks, so each can run alone.
+ * {@code -Dholdfast.released.deb=FILE} names the package from which the upgrade starts; without it, the test builds
+ * one.
+ */
+@Tag("nightly")
+@Tag("hosts")
+@Timeout(1_800)
+@TestMethodOrder(MethodOrderer.MethodName.class)
+class HostsIT {
+    private static final String LAST_RELEASE = "dac917ba";
+
+    /** Keeps the system and the released package for later runs. */
+    private static final Path CACHE = Path.of("target/hosts").toAbsolutePath();
+
+    private static final Path DEBIAN = CACHE.resolve("debian");
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final String DATA = "/var/lib/holdfast/data";
+    private static final String CONFIG = " --config /etc/holdfast/node.yaml";
+    private static final String NODE_ADDRESSES = "10.0.0.1, 10.0.0.2, 10.0.0.3";
+    private static final String CURL = "curl -fsS --retry 120 --retry-delay 1 --retry-all-errors --cacert tls/ca.pem ";
+
+    @TempDir
+    static Path installation;
+
+    private static TestBed installed;
+
+    @TempDir
+    Path folder;
+
+    private TestBed bed = TestBed.empty(CACHE, DEBIAN);
+
+    /** The token of a lock that is taken before a procedure, and must be held after it. */
+    private long keptToken;
+
+    private long lastToken;
+
+    @BeforeAll
+    static void install() throws Exception {
+        assumeTrue("root".equals(System.getProperty("user.name")), "needs root");
+        if (Files.notExists(DEBIAN)) {
+            script("make-debian", DEBIAN.toString());
+        }
+        long start = System.nanoTime();
+        installed = TestBed.empty(installation, DEBIAN);
+        try (TestBed first = installed) {
+            install(first, builtPackage());
+        }
+        System.out.println("The installation took "
+                + Duration.ofNanos(System.nanoTime() - start).toSeconds() + " s");
+    }
+
+    private static void install(TestBed bed, Path debianPackage) throws IOException {
+        bed.boot(1, 2, 3);
+        admitNodes(bed, NODE_ADDRESSES);
+        bed.admin().receive(debianPackage, "holdfast_first_amd64.deb");
+        follow(bed, Procedure.WORKING_FOLDER);
+        follow(bed, Procedure.INSTALL);
+        List<String> configure = Procedure.CONFIGURE.blocks(2);
+        bed.type(configure.get(0));
+        if (bed.attempt("test -e configure.sh").exitCode() != 0) { // the last release does not have it
+            bed.admin().receive(Path.of("../config/three-hosts/configure.sh"), "configure.sh");
+        }
+        bed.type(configure.get(1));
+        follow(bed, Procedure.FIRST_START);
+        follow(bed, Procedure.PERMISSIONS);
+    }
+
+    @BeforeEach
+    void copyDisks() {
+        bed = installed.copy(folder);
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        try (TestBed used = bed) {
+            used.hosts().forEach(host -> System.out.println(journal(host)));
+        }
+    }
+
+    @Test
+    void installation() throws IOException {
+        bootCluster();
+
+        assertThat(bed.attempt("HOLDFAST_ACCESS_TOKEN_FILE=shop-token holdfast acquire payroll/1")
+                        .exitCode())
+                .isEqualTo(5);
+        assertThat(bed.attempt("unset HOLDFAST_ACCESS_TOKEN_FILE; holdfast list")
+                        .exitCode())
+                .isEqualTo(5);
+        assertThat(bed.attempt("timeout 3 bash -c '</dev/tcp/lock-1/7411'").exitCode())
+                .as("the firewall drops connections to the Raft port")
+                .isEqualTo(124);
+        assertHealthy(3);
+    }
+
+    @Test
+    void installation_creates_the_aot_cache() throws IOException {
+        assumeTrue(Runtime.version().feature() >= 25, "needs JDK 25");
+        bootCluster();
+        Machine host = bed.host(1);
+
+        host.run("""
+                sudo rm /etc/apt/apt.conf.d/no-aot /etc/systemd/system/holdfast.service.d/no-aot.conf
+                sudo systemctl stop holdfast
+                sudo apt-get install -y --reinstall ../holdfast.deb
+                sudo systemctl start holdfast
+                """);
+
+        assertHealthy(3);
+        assertThat(host.run("sudo grep holdfast/node- /proc/$(systemctl show -P MainPID holdfast)/maps"))
+                .contains(".aot");
+    }
+
+    @Test
+    void restart() throws IOException {
+        bootCluster();
+
+        follow(bed, Procedure.RESTART);
+
+        assertHealthy(3);
+    }
+
+    @Test
+    void backup_by_cron_and_restore() throws IOException {
+        bootCluster();
+        follow(bed, Procedure.BACKUP);
+        assertThat(bed.attempt("unset HOLDFAST_TLS_CA; holdfast backup plain.zip")
+                        .output())
+                .contains("no node answered", "its port uses TLS");
+
+        follow(bed, Procedure.BACKUP_BY_CRON);
+        bed.admin().run("sudo -u holdfast touch -d '3 days ago' /backups/locks-0-old.zip");
+        letCronReachMinuteFive();
+        eventually(() -> assertThat(bed.admin().run("ls /backups")).matches("locks-\\d{4}-[^\n]*\\.zip\n"));
+        lastToken = acquire("lock-1", "orders/lost");
+        bed.hosts().forEach(HostsIT::loseDisk);
+
+        String output = follow(bed, Procedure.RESTORE);
+
+        assertThat(output).containsPattern("orders/kept +" + keptToken);
+        assertHealthy(3);
+        assertThat(bed.attempt("holdfast get orders/lost").output()).doesNotContain("locked by");
+    }
+
+    /** The clock belongs to the real machine, but cron can get a time zone in which the next minute is the fifth. */
+    private void letCronReachMinuteFive() {
+        int minute = Instant.now().plusSeconds(15).atOffset(ZoneOffset.UTC).getMinute();
+        int minutesAhead = Math.floorMod(5 - (minute + 1), 60);
+        bed.admin()
+                .run("echo TZ=TEST-0:" + minutesAhead + " | sudo tee -a /etc/default/cron\n"
+                        + "sudo systemctl restart cron");
+    }
+
+    @Test
+    void lost_disk() throws IOException {
+        bootCluster();
+        loseDisk(bed.host(2));
+
+        follow(bed, Procedure.LOST_DISK);
+
+        assertHealthy(3);
+        assertThat(journal(bed.host(2))).contains("has no data");
+    }
+
+    @Test
+    void lost_majority() throws IOException {
+        bootCluster();
+        loseDisk(bed.host(2));
+        loseDisk(bed.host(3));
+
+        List<String> restore = Procedure.RESTORE.blocks(4);
+        bed.type(restore.get(0));
+        follow(bed, Procedure.BACKUP_FROM_STOPPED_NODE);
+        restore.subList(2, 4).forEach(bed::type);
+
+        assertHealthy(3);
+    }
+
+    @Test
+    void damaged_file() throws IOException {
+        bootCluster();
+        Machine host = bed.host(2);
+        host.run("sudo systemctl stop holdfast\n"
+                + "log=$(sudo find " + DATA + " -name 'log_*' | sort | sed -n 1p)\n"
+                + "printf damage | sudo dd of=$log bs=1 seek=12 conv=notrunc\n"
+                + "sudo systemctl start holdfast");
+        awaitRefusedStart(host, "Damaged data: " + DATA);
+
+        follow(bed, Procedure.DAMAGED_FILE);
+
+        assertHealthy(3);
+        assertThat(host.run("sudo ls /var/lib/holdfast")).contains("data.aside-");
+    }
+
+    @Test
+    void node_that_root_has_run() throws IOException {
+        bootCluster();
+        Machine host = bed.host(2);
+        String runAsRoot = "sudo systemctl stop holdfast\n"
+                + "sudo systemd-run --unit by-hand --collect holdfast server --rejoin" + CONFIG;
+
+        host.run(runAsRoot);
+        bed.type(CURL + "https://lock-2:7431/readyz");
+        host.run("sudo systemctl stop by-hand && sudo systemctl start holdfast");
+        assertHealthy(3);
+
+        host.run(runAsRoot);
+        bed.type(CURL + "https://lock-2:7431/readyz");
+        host.run("sudo systemctl kill --signal KILL by-hand && sudo systemctl start holdfast");
+        String repair = "sudo chown -R holdfast " + DATA;
+        awaitRefusedStart(host, "belongs to root, but the node runs as holdfast. Repair this with: " + repair);
+        for (String user : List.of("root", "holdfast")) {
+            assertThat(host.attempt("sudo -u " + user + " holdfast doctor" + CONFIG))
+                    .matches(it -> it.exitCode() != 0, "fails")
+                    .satisfies(it -> assertThat(it.output()).containsIgnoringWhitespaces(repair));
+        }
+        host.run(repair + " && sudo systemctl start holdfast");
+        assertHealthy(3);
+    }
+
+    @Test
+    void new_host() throws IOException {
+        bootCluster();
+        bed.boot(4);
+        admitNodes(bed, NODE_ADDRESSES + ", 10.0.0.4");
+        bed.type("""
+                sed -i 's/^bind:/  - id: n4\\n    client: lock-4:7401\\n    raft: lock-4:7411\\n&/' n?.yaml
+                sed 's/^node: n1/node: n4/; s/lock-1\\./lock-4./' n1.yaml >n4.yaml
+                """);
+
+        follow(bed, Procedure.ADD_MEMBER);
+        assertHealthy(4);
+
+        List<String> remove = Procedure.REMOVE_MEMBER.blocks(2);
+        bed.type(remove.get(0));
+        bed.type("rm n3.yaml; sed -i '/id: n3/,+2d' n?.yaml");
+        bed.type(remove.get(1));
+        assertHealthy(3);
+    }
+
+    @Test
+    void new_ip_address() throws IOException {
+        bootCluster();
+        changeIpAddress(2);
+        admitNodes(bed, "10.0.0.1, 10.0.1.2, 10.0.0.3");
+
+        follow(bed, Procedure.NEW_IP_ADDRESS);
+
+        assertHealthy(3);
+    }
+
+    @Test
+    void new_address_for_one_member() throws IOException {
+        bootCluster();
+        bed.changeDns("s/lock-3/& node-3/");
+        assertThat(bed.attempt("holdfast cluster add n3 --client node-3:7401 --raft node-3:7411")
+                        .output())
+                .contains("already a member, with client lock-3:7401 and raft lock-3:7411");
+
+        List<String> steps = Procedure.MOVE_ONE_MEMBER.blocks(4);
+        bed.type(steps.get(0));
+        bed.changeDns("s/lock-3 //");
+        steps.subList(1, 4).forEach(bed::type);
+
+        assertHealthy(3);
+        assertThat(bed.type("holdfast cluster members")).contains("node-3:7411").doesNotContain("lock-3");
+    }
+
+    @Test
+    void new_addresses_for_all_members() throws IOException {
+        bootCluster();
+        List<String> restore = Procedure.RESTORE.blocks(4);
+
+        bed.type(restore.get(0));
+        follow(bed, Procedure.BACKUP_FROM_STOPPED_NODE);
+        List.of(1, 2, 3).forEach(this::changeIpAddress);
+        bed.changeDns("s/lock-/node-/");
+        admitNodes(bed, "10.0.1.1, 10.0.1.2, 10.0.1.3");
+        follow(bed, Procedure.MOVE_ALL_MEMBERS);
+
+        // New files alone are not enough, and a node says so.
+        bed.host(1).run("sudo systemctl start holdfast");
+        eventually(
+                () -> assertThat(journal(bed.host(1)))
+                        .contains(
+                                "n2 is stored with client lock-2:7401 and raft lock-2:7411, but configured with client node-2"));
+        bed.host(1).run("sudo systemctl stop holdfast");
+
+        restore.subList(2, 4).forEach(bed::type);
+        assertHealthy(3);
+        assertThat(bed.type("holdfast cluster members")).contains("node-3:7411").doesNotContain("lock-");
+    }
+
+    @Test
+    void new_address_for_a_single_node() throws IOException {
+        bootCluster();
+        bed.type("""
+                for n in 3 2; do
+                  holdfast cluster remove n$n
+                  ssh lock-$n sudo systemctl disable --now holdfast
+                  rm n$n.yaml
+                  sed -i "/id: n$n/,+2d" n1.yaml
+                done
+                """);
+        bed.changeDns("s/lock-1/node-1/");
+
+        follow(bed, Procedure.MOVE_SINGLE_NODE);
+
+        assertHealthy(1);
+    }
+
+    @Test
+    void renewed_certificates() throws IOException {
+        bootCluster();
+        bed.type("holdfast certs --client shop");
+        String before = servedCertificate("lock-2");
+        String process = bed.host(2).run("systemctl show -P MainPID holdfast");
+
+        follow(bed, Procedure.RENEW_CERTIFICATES);
+
+        eventually(() -> assertThat(servedCertificate("lock-2")).isNotEqualTo(before));
+        assertThat(bed.host(2).run("systemctl show -P MainPID holdfast")).isEqualTo(process);
+        assertHealthy(3);
+    }
+
+    @Test
+    void new_authority() throws IOException {
+        bootCluster();
+        String before = servedCertificate("lock-3");
+
+        List<String> steps = Procedure.CHANGE_AUTHORITY.blocks(3);
+        bed.type(steps.get(0));
+        assertHealthy(3);
+        bed.type(steps.get(1));
+        eventually(() -> assertThat(servedCertificate("lock-3")).isNotEqualTo(before));
+        assertHealthy(3);
+        bed.type(steps.get(2));
+        follow(bed, Procedure.RESTART);
+
+        assertHealthy(3);
+    }
+
+    @Test
+    void upgrade() throws Exception {
+        bed = TestBed.empty(folder, DEBIAN);
+        install(bed, releasedPackage());
+        takeLock();
+        String released = bed.type("holdfast --version");
+        bed.type("rm holdfast_*.deb");
+        bed.admin().receive(builtPackage(), "holdfast_next_amd64.deb");
+
+        follow(bed, Procedure.UPGRADE);
+
+        String next = bed.type("holdfast --version");
+        assertThat(released).contains(LAST_RELEASE.substring(0, 7)).isNotEqualTo(next);
+        bed.hosts().forEach(host -> assertThat(host.run("holdfast --version")).isEqualTo(next));
+        assertHealthy(3);
+    }
+
+    /** Boots the installed machines, whose services start by themselves. */
+    private void bootCluster() throws IOException {
+        bed.boot(1, 2, 3);
+        bed.type("for host in $HOSTS; do " + CURL + "https://$host:7431/readyz; done 2>/dev/null");
+        takeLock();
+    }
+
+    private void takeLock() {
+        keptToken = acquire("lock-1", "orders/kept");
+        lastToken = keptToken;
+    }
+
+    private static String follow(TestBed bed, Procedure procedure) {
+        StringBuilder output = new StringBuilder();
+        procedure.blocks().forEach(block -> output.append(bed.type(block)));
+        return output.toString();
+    }
+
+    /** Requires what each procedure must end with. */
+    private void assertHealthy(int nodes) {
+        List<String> hosts = List.of(bed.attempt("echo $HOSTS").output().strip().split(" "));
+        assertThat(hosts).hasSize(nodes);
+        for (String host : hosts) {
+            bed.type(CURL + "https://" + host + ":7431/readyz 2>/dev/null");
+            long token = acquire(host, "orders/" + UUID.randomUUID());
+            assertThat(token).as("the token from %s", host).isGreaterThan(lastToken);
+            lastToken = token;
+            assertThat(bed.type("ssh " + host + " 'stat -c %U /proc/$(systemctl show -P MainPID holdfast);"
+                            + " sudo find /var/lib/holdfast -ignore_readdir_race ! -user holdfast'"))
+                    .as("the user of the node on %s, and the files of other users", host)
+                    .isEqualTo("holdfast\n");
+        }
+        eventually(() -> bed.type("holdfast doctor"));
+        assertThat(bed.type("holdfast get orders/kept")).contains("token " + keptToken);
+    }
+
+    /** Takes a lock for a month at one node, as the principal with the fewest permissions, and returns its token. */
+    private long acquire(String host, String name) {
+        String answer = bed.type("curl -sS --cacert tls/ca.pem https://" + host + ":7431/v1/lock/acquire"
+                + " -H \"Authorization: Bearer $(cat shop-token)\" -H 'Content-Type: application/json'"
+                + " -d '{\"name\": \"" + name + "\", \"owner\": \"w\", \"ttl\": \"2592000s\"}'");
+        try {
+            JsonNode token = new ObjectMapper().readTree(answer).path("granted").path("token");
+            assertThat(token.isMissingNode()).as(answer).isFalse();
+            return token.asLong();
+        } catch (IOException e) {
+            throw new UncheckedIOException(answer, e);
+        }
+    }
+
+    private String servedCertificate(String host) {
+        return bed.admin()
+                .run("curl -sS --cacert tls/ca.pem -o /dev/null -w '%{certs}' https://" + host + ":7431/livez");
+    }
+
+    /** Loads the firewall rules of the manual on each host, with other addresses of the nodes. */
+    private static void admitNodes(TestBed bed, String addresses) {
+        String rules = Procedure.PORTS.blocks(1).getFirst();
+        assertThat(rules).contains(NODE_ADDRESSES);
+        bed.hosts()
+                .forEach(host -> host.run("sudo tee /etc/nftables.conf <<'END'\nflush ruleset\n"
+                        + "table inet holdfast {\nchain input {\ntype filter hook input priority 0\n"
+                        + rules.replace(NODE_ADDRESSES, addresses) + "}\n}\nEND\n"
+                        + "sudo systemctl enable nftables && sudo systemctl restart nftables"));
+    }
+
+    /** Moves a host from 10.0.0.N to 10.0.1.N. */
+    private void changeIpAddress(int host) {
+        bed.host(host).run("sudo ip -4 address flush dev eth0 && sudo ip address add 10.0.1." + host + "/16 dev eth0");
+        bed.changeDns("s/^10.0.0." + host + " /10.0.1." + host + " /");
+    }
+
+    /** Kills a node, and leaves its host as one on which the package was just installed. */
+    private static void loseDisk(Machine host) {
+        host.run("sudo systemctl kill --signal KILL holdfast; sudo systemctl stop holdfast; sudo rm -r " + DATA);
+    }
+
+    private static void awaitRefusedStart(Machine host, String reason) {
+        eventually(() -> assertThat(host.run("systemctl show -p ActiveState -p ExecMainStatus holdfast"))
+                .contains("ActiveState=failed", "ExecMainStatus=2"));
+        assertThat(journal(host)).contains(reason);
+    }
+
+    private static String journal(Machine host) {
+        return host.attempt("sudo journalctl --boot --unit holdfast --no-pager").output();
+    }
+
+    private static void eventually(ThrowingRunnable assertion) {
+        await().atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofSeconds(2))
+                .pollInSameThread()
+                .untilAsserted(assertion);
+    }
+
+    private static Path builtPackage() throws IOException {
+        try (DirectoryStream<Path> packages = Files.newDirectoryStream(Path.of("target"), "holdfast_*.deb")) {
+            return packages.iterator().next();
+        }
+    }
+
+    private static Path releasedPackage() throws IOException, InterruptedException {
+        String given = System.getProperty("holdfast.released.deb", "");
+        Path file = given.isEmpty() ? CACHE.resolve(LAST_RELEASE + ".deb") : Path.of(given);
+        if (given.isEmpty() && Files.notExists(file)) {
+            script("build-release", LAST_RELEASE, file.toString());
+        }
+        return file;
+    }
+
+    private static void script(String name, String... arguments) throws IOException, InterruptedException {
+        ProcessBuilder builder =
+                new ProcessBuilder(Machine.SCRIPTS.resolve(name).toString());
+        builder.command().addAll(List.of(arguments));
+        Process process = builder.redirectErrorStream(true).start();
+        process.getOutputStream().close();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as("exit code of %s:%n%s", name, output).isZero();
+    }
+}
