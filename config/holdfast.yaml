@@ -135,7 +135,7 @@ upgrade:
   # it, and older versions can no longer read the log. To be able to go back after an upgrade, set this to the present
   # level ('holdfast cluster status -o json' shows it) on at least one node before the upgrade. Remove it later. If you
   # copy this file, leave this key out: in a later version the number would hold the cluster back.
-  # Default: 9. Allowed: 1 to 9.
+  # Default: 10. Allowed: 1 to 10.
   max-feature-level: 10
 
 grpc:

@@ -9,8 +9,8 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.MethodDescriptor;
 import io.holdfast.client.internal.admin.ClusterSurvey;
-import io.holdfast.client.spi.Endpoints;
 import io.holdfast.client.internal.connect.Router;
+import io.holdfast.client.spi.Endpoints;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +24,8 @@ class SlowNodesTest {
     private static final Duration SLOW = Duration.ofSeconds(20);
 
     private final FakeClock clock = new FakeClock();
-    private final FakeMembers nodes = new FakeMembers().node("n1", 4).node("n2", 4).node("n3", 4);
+    private final FakeMembers nodes =
+            new FakeMembers().node("n1", 4).node("n2", 4).node("n3", 4);
 
     @AfterEach
     void close() {
@@ -58,7 +59,8 @@ class SlowNodesTest {
                     @Override
                     public <Q, A> ClientCall<Q, A> interceptCall(
                             MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-                        long left = Objects.requireNonNull(options.getDeadline()).timeRemaining(TimeUnit.SECONDS);
+                        long left =
+                                Objects.requireNonNull(options.getDeadline()).timeRemaining(TimeUnit.SECONDS);
                         boolean isLate = needed.containsKey(endpoint)
                                 && left < needed.get(endpoint).toSeconds();
                         return next.newCall(

@@ -76,8 +76,8 @@ public final class ClusterSurvey {
         Map<String, Answer> answers = askAll(true);
         // On a busy machine, a node that works well can need much longer for its first answer.
         List<String> late = endpoints(answers, Answer::isLate);
-        boolean isOutdated = !late.isEmpty() && end - clock.nanoTime() > 0;
-        if (isOutdated) {
+        if (!late.isEmpty() && end - clock.nanoTime() > 0) {
+            List<String> early = endpoints(answers, it -> it.status().isPresent());
             answers.putAll(askUntil(end, late));
             // These answers may have named more members. Without them the cluster would seem complete.
             answers.putAll(askUntil(
@@ -85,20 +85,21 @@ public final class ClusterSurvey {
                     router.cluster().endpoints().stream()
                             .filter(endpoint -> !answers.containsKey(endpoint))
                             .toList()));
+            answers.putAll(askAgain(early)); // the leader can have changed meanwhile
         }
-        for (int round = 1; round < MAX_ROUNDS && (isOutdated || !isComparable(answers)); round++) {
+        for (int round = 1; round < MAX_ROUNDS && !isComparable(answers) && end - clock.nanoTime() > 0; round++) {
             clock.sleep(ROUND_PAUSE_NANOS);
-            Map<String, Answer> fresh = ask(
-                    endpoints(answers, it -> it.status().isPresent()),
-                    endpoint -> router.cluster().statusOf(endpoint, true));
-            fresh.values().removeIf(it -> it.status().isEmpty());
-            answers.putAll(fresh);
-            isOutdated = false;
-            if (end - clock.nanoTime() <= 0) {
-                break;
-            }
+            answers.putAll(askAgain(endpoints(answers, it -> it.status().isPresent())));
         }
         return status(answers);
+    }
+
+    /** {@return the answers of those nodes that answer quickly} */
+    private Map<String, Answer> askAgain(List<String> endpoints) {
+        Map<String, Answer> answers =
+                ask(endpoints, endpoint -> router.cluster().statusOf(endpoint, true));
+        answers.values().removeIf(it -> it.status().isEmpty());
+        return answers;
     }
 
     private static List<String> endpoints(Map<String, Answer> answers, Predicate<Answer> isWanted) {
