@@ -88,6 +88,7 @@ const REMEDIES = {
   OUT_OF_TOUCH: 'Check the network between the nodes.',
   CATCHING_UP: 'Wait: it is still reading the log.',
   REQUESTS_FAIL: 'Let it reach the client port of each member: check firewall, DNS and certificates.',
+  MEMBER_UNREACHABLE: 'Let the nodes reach the client port of that member: check firewall, DNS and certificates.',
   AUDIT_FAILED: 'Free or repair the disk of audit.file.',
   LOG_STALLED: 'Check the program that collects its log.',
   STOPPING: 'Start it again if nobody stopped it on purpose.',

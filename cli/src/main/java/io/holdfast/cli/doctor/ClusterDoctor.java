@@ -117,7 +117,7 @@ final class ClusterDoctor {
                 "nodes",
                 problems,
                 answering.stream()
-                        .filter(node -> has(node, "REQUESTS_FAIL"))
+                        .filter(node -> has(node, "REQUESTS_FAIL") || has(node, "MEMBER_UNREACHABLE"))
                         .map(node -> "on " + host(node) + ": check that " + node.id() + " reaches the client port of"
                                 + " each member (firewall, DNS, certificates); see docs/operators/troubleshooting.md")
                         .toList(),

@@ -23,7 +23,6 @@ import io.holdfast.server.api.StrictRequests;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.doors.DoorEndpoint;
 import io.holdfast.server.doors.DoorMembers;
-import io.holdfast.server.health.RequestProbe;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.DeferringServerChannel;
 import io.holdfast.server.net.PortCounts;
@@ -255,7 +254,7 @@ public final class GrpcDoor {
     }
 
     /** {@return the way that requests take from this node to the leader} */
-    public RequestProbe.Path leaderPath() {
+    public LeaderPath leaderPath() {
         return leaderPath;
     }
 

@@ -49,6 +49,8 @@ public record Trouble(Kind kind, String message) {
         RAFT_PORT_OPEN,
         /** The address of a member leads to another node, or a node of another cluster sends requests. */
         WRONG_PEER,
+        /** The leader cannot connect to the client port of a member that runs. */
+        MEMBER_UNREACHABLE,
         /** The members in the configuration file are not those of the cluster. */
         MEMBERS_DIFFER,
         /** A front door for another protocol has failed to execute a command or to notify its clients. */

@@ -29,8 +29,8 @@ final class MemoryGuard {
     private static final Logger LOG = LoggerFactory.getLogger(MemoryGuard.class);
 
     /**
-     * G1 collects old objects before garbage fills this share of the heap, because the launcher raises its reserve. With
-     * the default reserve, garbage alone reaches 79 %.
+     * G1 collects old objects before garbage fills this share of the heap, because the launcher raises its reserve.
+     * With the default reserve, garbage alone reaches 79 %.
      */
     static final double NEARLY_FULL = 0.8;
 

@@ -4,20 +4,25 @@ import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.doors.DoorPort;
 import io.holdfast.server.health.Health;
+import io.holdfast.server.health.MemberPorts;
 import io.holdfast.server.health.RequestProbe;
 import io.holdfast.server.health.StalledPorts;
 import io.holdfast.server.health.Trouble;
 import io.holdfast.server.routing.Cluster;
+import io.holdfast.server.routing.LeaderPath;
 import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.tls.TlsProblems;
 import io.holdfast.statemachine.ratis.RaftNode;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +41,7 @@ final class HealthWatch {
     private final List<DoorPort> doorPorts;
     private final BooleanSupplier isStopping;
     private final RequestProbe probe;
+    private final MemberPorts memberPorts;
     private final PeerTroubles peerTroubles;
     private final Optional<Trouble> openRaftPort;
     private final LockConflicts conflicts = new LockConflicts();
@@ -43,6 +49,7 @@ final class HealthWatch {
 
     // Only for the thread that polls.
     private boolean wasHeapTooSmall;
+    private boolean wasMemberUnreachable;
     private Optional<Trouble> lastTokenWarning = Optional.empty();
     private Optional<Trouble.Kind> loggedCause = Optional.empty();
 
@@ -58,7 +65,7 @@ final class HealthWatch {
             RaftConnector cluster,
             DoorSecurity security,
             List<DoorPort> doorPorts,
-            RequestProbe.Path path,
+            LeaderPath path,
             BooleanSupplier isStopping) {
         this.config = config;
         this.raft = raft;
@@ -67,6 +74,7 @@ final class HealthWatch {
         this.doorPorts = doorPorts;
         this.isStopping = isStopping;
         this.probe = new RequestProbe(path, HealthRule.MAX_AGE, System::nanoTime);
+        this.memberPorts = new MemberPorts(path::connectTo, System::nanoTime);
         this.peerTroubles = new PeerTroubles(config);
         this.openRaftPort = TlsProblems.openRaftPort(config);
     }
@@ -83,10 +91,12 @@ final class HealthWatch {
         cluster.freshness().poll();
         stalledPorts.poll();
         probe.poll(cluster.view().leader().isPresent() && !isStopping.getAsBoolean(), isUpToDate());
+        memberPorts.poll(answeringFollowers());
         security.access().audit().poll();
         ProcessOutput.installed().ifPresent(ProcessOutput::poll);
         warnOfHeap();
         warnOfTokens();
+        warnOfMembers();
         Health health = health();
         logReadiness(health);
         return health;
@@ -112,6 +122,7 @@ final class HealthWatch {
                         security.certificates().map(NodeCertificates::expires),
                         Stream.of(
                                         stalledPorts.trouble().stream(),
+                                        memberPorts.trouble().stream(),
                                         cluster.memory().troubles(StoreMemory.heapMib()).stream(),
                                         conflicts.trouble().stream(),
                                         encryptionProblems().stream(),
@@ -191,6 +202,23 @@ final class HealthWatch {
                     warning.get().message());
         }
         lastTokenWarning = warning;
+    }
+
+    private Set<String> answeringFollowers() {
+        return raft.silenceOfFollowers().entrySet().stream()
+                .filter(it -> it.getValue() < HealthRule.MAX_AGE.toMillis())
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
+    private void warnOfMembers() {
+        Optional<Trouble> unreachable = memberPorts.trouble();
+        if (unreachable.isPresent() && !wasMemberUnreachable) {
+            LOG.warn(
+                    "Check the firewall and the certificates: {}",
+                    unreachable.get().message());
+        }
+        wasMemberUnreachable = unreachable.isPresent();
     }
 
     private void warnOfHeap() {

@@ -9,10 +9,12 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
 import io.holdfast.server.access.Admission;
 import io.holdfast.server.access.Caller;
+import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.health.RequestProbe;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
+import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.ListMembersRequest;
 import io.holdfast.v1.ListMembersResponse;
 import java.time.Duration;
@@ -28,6 +30,8 @@ import java.util.function.LongSupplier;
 public final class LeaderPath implements RequestProbe.Path {
     /** Not {@link LeaderRouter#OWN_REQUEST}, because that has a connection of its own. */
     private static final Context LIKE_A_CLIENT = Context.ROOT.withValue(Admission.CURRENT, () -> Caller.NODE);
+
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
     private final LeaderRouter router;
     private final Cluster cluster;
@@ -80,6 +84,29 @@ public final class LeaderPath implements RequestProbe.Path {
                                 HealthCheckRequest.getDefaultInstance(),
                                 timeout)
                         .handle((answer, failure) -> failure == null && answer.getStatus() == ServingStatus.SERVING);
+    }
+
+    /**
+     * Connects to the client port of a member, as this node will if that member becomes the leader.
+     *
+     * @return why that has failed; empty if a request was sent, however late its answer is
+     */
+    public CompletionStage<Optional<String>> connectTo(String memberId) {
+        Optional<Cluster.Member> member = cluster.view().members().stream()
+                .filter(it -> it.id().equals(memberId))
+                .findFirst();
+        if (member.isEmpty()) {
+            return CompletableFuture.completedFuture(Optional.empty()); // it is being added
+        }
+        return router.ask(
+                        member.get(),
+                        ClusterServiceGrpc.getGetNodeStatusMethod(),
+                        GetNodeStatusRequest.getDefaultInstance(),
+                        CONNECT_TIMEOUT)
+                .handle((status, failure) -> failure instanceof ApiException refusal
+                                && StatusMapper.reason(refusal).equals(Optional.of(ErrorReason.NO_LEADER))
+                        ? Optional.of(String.valueOf(refusal.getMessage()))
+                        : Optional.empty());
     }
 
     private static final class Result implements StreamObserver<ListMembersResponse> {

@@ -224,7 +224,7 @@ public final class PeerForwarder implements AutoCloseable {
         Peer peer = peer(member);
         String kind = isOwn ? OWN_REQUEST.name() : method.getFullMethodName();
         ForwardConnections.Connection connection = peer.connectionsFor(kind).enter(canWait);
-        Forwarded<A> forwarded = new Forwarded<>(member);
+        Forwarded<A> forwarded = new Forwarded<>("the leader", member);
         ClientCall<Q, A> call = newCall(
                 marker(member, isOwn, options),
                 connection.channel(),
@@ -264,7 +264,7 @@ public final class PeerForwarder implements AutoCloseable {
     /** Like {@link #forward}, for a request to this very member. A change of leader does not cancel it. */
     <Q, A> CompletionStage<A> ask(
             Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {
-        Forwarded<A> asked = new Forwarded<>(member);
+        Forwarded<A> asked = new Forwarded<>("node", member);
         ClientCalls.asyncUnaryCall(
                 newCall(
                         marker(member, false, options),
@@ -293,7 +293,7 @@ public final class PeerForwarder implements AutoCloseable {
      * @return the state; fails if the node does not answer within a second, or another node answers
      */
     public CompletionStage<GetNodeStatusResponse> status(Cluster.Member member) {
-        Forwarded<GetNodeStatusResponse> status = new Forwarded<>(member);
+        Forwarded<GetNodeStatusResponse> status = new Forwarded<>("node", member);
         Metadata fromNode = new Metadata(); // so that the member does not list this connection as a client
         fromNode.put(AccessControl.FORWARDED_BY, nodeId);
         ClientCalls.asyncUnaryCall(
@@ -462,6 +462,7 @@ public final class PeerForwarder implements AutoCloseable {
     /** A forwarded request. Remembers whether it was sent at all. */
     private static final class Forwarded<A> extends ClientStreamTracer.Factory implements StreamObserver<A> {
         final CompletableFuture<A> response = new CompletableFuture<>();
+        private final String role;
         private final Cluster.Member member;
         private @Nullable A value;
 
@@ -470,7 +471,9 @@ public final class PeerForwarder implements AutoCloseable {
 
         volatile boolean wasCancelled;
 
-        Forwarded(Cluster.Member member) {
+        /** Creates it for a member whose role in messages is "the leader" or "node". */
+        Forwarded(String role, Cluster.Member member) {
+            this.role = role;
             this.member = member;
         }
 
@@ -506,12 +509,12 @@ public final class PeerForwarder implements AutoCloseable {
             if (!wasSent) {
                 return ApiException.because(
                         ErrorReason.NO_LEADER,
-                        "the leader " + member.id() + " at " + member.endpoint() + " cannot be reached ("
-                                + cause(failure) + ")");
+                        role + " " + member.id() + " at " + member.endpoint() + " cannot be reached (" + cause(failure)
+                                + ")");
             }
             return ApiException.because(
                     ErrorReason.OUTCOME_UNKNOWN,
-                    "the leader " + member.id() + " did not answer (" + cause(failure) + "); repeat the request");
+                    role + " " + member.id() + " did not answer (" + cause(failure) + "); repeat the request");
         }
 
         /** {@return the error of the socket or of TLS, or else the status of gRPC} */

@@ -86,8 +86,7 @@ class NodeHealthIT {
             assertThat(started.metric(backup)).isZero();
 
             started.post("/v1/lock/acquire", "{'name': 'job', 'owner': 'A', 'ttl': '1h'}");
-            started.post(
-                    "/v1/lock/acquire", "{'name': 'job', 'owner': 'B', 'ttl': '1h', 'wait': '1h', 'blockMs': 1}");
+            started.post("/v1/lock/acquire", "{'name': 'job', 'owner': 'B', 'ttl': '1h', 'wait': '1h', 'blockMs': 1}");
             started.get("/v1/backup");
 
             await().atMost(PATIENCE).until(() -> started.metric(wait) > 0);

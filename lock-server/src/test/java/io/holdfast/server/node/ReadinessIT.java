@@ -76,6 +76,9 @@ class ReadinessIT {
                 .contains("holdfast_ready 0.0", "holdfast_trouble{kind=\"REQUESTS_FAIL\"} 1.0");
         await().atMost(PATIENCE).until(() -> ping(follower).startsWith("-MASTERDOWN"));
         assertThat(get(follower.etcd, "/readyz")).startsWith("503");
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(get(leader.metrics, "/health"))
+                        .contains("MEMBER_UNREACHABLE", follower.config.client() + " cannot be reached"));
         assertThat(Map.of(
                         "health", get(leader.metrics, "/health").substring(0, 3),
                         "etcd", get(leader.etcd, "/readyz").substring(0, 3),

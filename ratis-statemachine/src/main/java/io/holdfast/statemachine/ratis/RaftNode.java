@@ -527,7 +527,10 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /** {@return the time in ms since each follower has answered; empty unless this node is the leader} */
-    private Map<String, Long> silenceOfFollowers() {
+    public Map<String, Long> silenceOfFollowers() {
+        if (!isLogOpen()) {
+            return Map.of();
+        }
         try {
             return server
                     .getDivision(groupId)

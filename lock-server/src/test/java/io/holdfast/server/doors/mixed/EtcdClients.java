@@ -69,6 +69,14 @@ record EtcdClients(SharedTable table) implements ProtocolClients {
         }
     }
 
+    /** Puts the key of a mutex, or with a value that of an election. */
+    void enqueue(String lock, long lease, String value) {
+        run(command().setGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(SharedTable.TTL)));
+        TxnRequest.Builder create = createIfMissing(lock + "/" + lease, lease);
+        create.getSuccessBuilder(0).getRequestPutBuilder().setValue(bytes(value));
+        run(command().setTxn(create));
+    }
+
     /** The Go mutex holds the lock at once if its txn sees its own key as the oldest. */
     private void lockWithMutex(String lock, long lease) {
         EtcdReply reply = run(command()

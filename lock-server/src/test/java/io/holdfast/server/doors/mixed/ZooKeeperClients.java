@@ -76,6 +76,13 @@ final class ZooKeeperClients implements ProtocolClients {
         }
     }
 
+    /** Lets a new session create a sequential node whose name begins with this word. */
+    void enqueue(String lock, String word) {
+        Client client = new Client();
+        client.create("/" + lock, CONTAINER);
+        client.create("/" + lock + "/_c_" + lastSession + "-" + word + "-", EPHEMERAL_SEQUENTIAL);
+    }
+
     /** {@return the nodes whose clients believe that they hold the lock} */
     private List<Seen> holders(String path) {
         List<Seen> holders = new ArrayList<>();
