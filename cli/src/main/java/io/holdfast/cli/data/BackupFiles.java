@@ -9,9 +9,9 @@ import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.cli.output.TextTable;
 import io.holdfast.client.BackupInfo;
+import io.holdfast.server.backup.BackupHolds;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
-import io.holdfast.server.backup.LongHolds;
 import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.backup.Sha256;
 import io.holdfast.server.backup.UnusableBackupException;
@@ -213,7 +213,7 @@ final class BackupFiles {
                                 + ", then start all nodes");
     }
 
-    private static String text(LongHolds holds) {
+    private static String text(BackupHolds holds) {
         if (holds.count() == 0) {
             return "";
         }
@@ -227,7 +227,7 @@ final class BackupFiles {
                 + " their clients no longer use\n" + table.indent(11).stripTrailing();
     }
 
-    private static JsonObject json(LongHolds.Listed hold) {
+    private static JsonObject json(BackupHolds.Listed hold) {
         return new JsonObject()
                 .put("name", hold.name())
                 .put("token", hold.token())

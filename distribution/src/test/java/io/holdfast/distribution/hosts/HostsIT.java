@@ -172,7 +172,7 @@ class HostsIT {
 
         String output = follow(bed, Procedure.RESTORE);
 
-        assertThat(output).containsPattern("orders/kept +" + keptToken);
+        assertThat(output).containsPattern("orders/kept +" + keptToken + " .* http client at 10.0.0.100:");
         assertHealthy(3);
         assertThat(bed.attempt("holdfast get orders/lost").output()).doesNotContain("locked by");
     }

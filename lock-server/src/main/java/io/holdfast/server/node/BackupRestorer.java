@@ -1,8 +1,8 @@
 package io.holdfast.server.node;
 
+import io.holdfast.server.backup.BackupHolds;
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
-import io.holdfast.server.backup.LongHolds;
 import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.backup.RestoreEpoch.BadEpochException;
 import io.holdfast.server.backup.UnusableBackupException;
@@ -40,7 +40,7 @@ public final class BackupRestorer {
     private final ServerConfig config;
 
     private final OptionalLong givenEpoch;
-    private LongHolds longHolds = LongHolds.NONE;
+    private BackupHolds longHolds = BackupHolds.NONE;
 
     private BackupRestorer(Path backup, ServerConfig config, OptionalLong givenEpoch) {
         this.givenEpoch = givenEpoch;
@@ -57,7 +57,7 @@ public final class BackupRestorer {
      * @param clusterId the id of the new cluster, which must be the same on all members
      * @param longHolds the holds that the operator may have to revoke
      */
-    public record Restored(BackupManifest backup, long index, long epoch, String clusterId, LongHolds longHolds) {}
+    public record Restored(BackupManifest backup, long index, long epoch, String clusterId, BackupHolds longHolds) {}
 
     /**
      * Renames the data folder of a stopped node, so that a backup can be restored in its place. Checks the backup and
@@ -184,7 +184,7 @@ public final class BackupRestorer {
                     unpacked,
                     indexesAhead,
                     seed(manifest),
-                    table -> longHolds = LongHolds.of(table));
+                    table -> longHolds = BackupHolds.of(table));
         } catch (DamagedDataException e) {
             throw noSnapshot(backup, e);
         }

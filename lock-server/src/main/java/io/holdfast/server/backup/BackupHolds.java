@@ -1,6 +1,7 @@
 package io.holdfast.server.backup;
 
 import io.holdfast.core.LockTable;
+import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LockView;
 import java.time.Duration;
@@ -14,9 +15,9 @@ import java.util.List;
  * @param count the number of these holds
  * @param first the first {@value #MAX_LISTED} of them, in the order of their names
  */
-public record LongHolds(int count, List<Listed> first) {
+public record BackupHolds(int count, List<Listed> first) {
     /** No holds. */
-    public static final LongHolds NONE = new LongHolds(0, List.of());
+    public static final BackupHolds NONE = new BackupHolds(0, List.of());
 
     private static final int MAX_LISTED = 100;
     private static final Duration LONG = Duration.ofHours(1);
@@ -27,18 +28,18 @@ public record LongHolds(int count, List<Listed> first) {
      *
      * @param name the lock
      * @param token the fencing token
-     * @param label who holds it, for people; can be empty
+     * @param label the label of the holder, or else its protocol and address; can be empty
      * @param remaining the remaining time of its lease
      */
     public record Listed(String name, long token, String label, Duration remaining) {}
 
     /** Copies the list. */
-    public LongHolds {
+    public BackupHolds {
         first = List.copyOf(first);
     }
 
     /** {@return the long holds in a lock table} */
-    public static LongHolds of(LockTable table) {
+    public static BackupHolds of(LockTable table) {
         int count = 0;
         List<Listed> first = new ArrayList<>();
         for (List<LockView> page = table.locks("", "", PAGE, 0);
@@ -48,10 +49,19 @@ public record LongHolds(int count, List<Listed> first) {
                     page.stream().flatMap(lock -> lock.holders().stream()).toList()) {
                 Duration remaining = Duration.ofNanos(hold.remainingNanos());
                 if (remaining.compareTo(LONG) > 0 && ++count <= MAX_LISTED) {
-                    first.add(new Listed(hold.name().value(), hold.token().value(), hold.label(), remaining));
+                    first.add(new Listed(hold.name().value(), hold.token().value(), holder(hold), remaining));
                 }
             }
         }
-        return new LongHolds(count, first);
+        return new BackupHolds(count, first);
+    }
+
+    private static String holder(HoldView hold) {
+        String label = ClientOrigin.labelOf(hold.label());
+        return label.isEmpty()
+                ? ClientOrigin.of(hold.label())
+                        .map(it -> it.protocol() + " client at " + it.address())
+                        .orElse("")
+                : label;
     }
 }
