@@ -85,9 +85,16 @@ const ERRORS: Record<number, typeof HoldfastError> = { 400: InvalidArgument, 401
 
 const variable = (name: string) => process.env[`HOLDFAST_${name}`]?.trim() ?? "";
 
+/** Reads a file of access tokens as a node does: "#" begins a comment at the start of a line or after a space. */
+function firstToken(text: string): string {
+  return text.replace(/(^|[ \t])#.*/gm, "").trim().split("\n")[0]!.trim();
+}
+
 function read(file: string): string {
   try {
-    return readFileSync(file, "utf8");
+    const bytes = readFileSync(file);
+    if (bytes[0] === 0xfe && bytes[1] === 0xff) bytes.swap16();
+    return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);
   } catch (error) {
     throw new InvalidArgument(`cannot read ${file}: ${(error as Error).message}`);
   }
@@ -289,7 +296,7 @@ export class Nodes {
 
   headers(): http.OutgoingHttpHeaders {
     const file = this.settings.accessTokenFile;
-    const token = (file ? read(file) : this.settings.accessToken).trim();
+    const token = file ? firstToken(read(file)) : this.settings.accessToken.trim();
     if (!(file ? /^[!-~]+$/ : /^[!-~]*$/).test(token)) {
       throw new InvalidArgument(`the access token ${file && `in ${file} `}must be one word of printable ASCII`);
     }

@@ -2,8 +2,11 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { connect, Denied, type LockOptions, type Settings } from "holdfast";
@@ -70,6 +73,24 @@ test("a process that survives its own signal does not continue without its place
 test("a library that ends the process only as the sole listener still ends it", async () => {
   const library = `process.on("SIGTERM", () => process.listenerCount("SIGTERM") === 1 && process.exit(9))`;
   assert.equal(await holder(`${library}; process.emit("SIGTERM", "SIGTERM")`), "9");
+});
+
+test("a token file can have comments and any usual encoding", async (context) => {
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-"));
+  context.after(() => rmSync(folder, { recursive: true }));
+  const content = "# für den Shop\r\nfirst#token # Jürgen\r\nsecond\r\n";
+  const wide = () => Buffer.from(`\ufeff${content}`, "utf16le");
+  const sent: unknown[] = [];
+  const endpoint = await scripted((request) => {
+    sent.push(request.headers.authorization);
+    return [200, GRANT];
+  });
+  for (const bytes of [Buffer.from(content), Buffer.from(content, "latin1"), wide(), wide().swap16()]) {
+    const accessTokenFile = join(folder, "token");
+    writeFileSync(accessTokenFile, bytes);
+    await connect(endpoint, { accessTokenFile, timeoutMs: 60_000 }).check("a", 7n);
+  }
+  assert.deepEqual(new Set(sent), new Set(["Bearer first#token"]));
 });
 
 test("the success of another service is not an answer", async () => {

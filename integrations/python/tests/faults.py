@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 import unittest
@@ -98,6 +99,15 @@ class Faults(unittest.TestCase):
             later = time.time() + 3600
             with locks.lock("a", ttl=600) as held, patch("time.time", return_value=later):
                 self.assertTrue(held.is_held)
+
+    def test_a_token_file_can_have_comments_and_any_usual_encoding(self):
+        endpoint = self.node(lambda _: (200, {"header": {}, "current": {}}))
+        for encoding in ("utf-8", "utf-8-sig", "latin-1", "utf-16"):
+            with tempfile.NamedTemporaryFile() as file:
+                file.write("# für den Shop\r\nfirst#token # Jürgen\r\nsecond\r\n".encode(encoding))
+                file.flush()
+                holdfast.connect(endpoint, access_token_file=file.name, timeout=60).check("a", 7)
+                self.assertEqual(self.requests[-1][1]["Authorization"], "Bearer first#token")
 
     def test_an_invalid_endpoint_is_reported_without_its_credentials(self):
         for endpoint in ("http://me:secret@a:1", "http://:secret@a:1", "a:1?token=secret", ["a:1"]):

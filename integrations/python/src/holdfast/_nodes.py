@@ -117,6 +117,12 @@ class _Retry(Exception):
         self.may_have_happened = may_have_happened
 
 
+def first_token(content: bytes) -> str:
+    """Reads a file of access tokens as a node does: "#" begins a comment at the start of a line or after a space."""
+    text = content.decode("utf-16" if content[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace")
+    return re.sub(r"(?m)(^|[ \t])#.*", "", text).strip().partition("\n")[0].strip()
+
+
 class Nodes:
     """The nodes of one cluster. Any thread can use it; it needs no lock, so a fork cannot leave one locked."""
 
@@ -233,7 +239,7 @@ class Nodes:
     def _headers(self) -> dict[str, str]:
         try:
             # The file is read each time, so that a token can be replaced while the program runs.
-            token = (Path(self._token_file).read_text("utf-8-sig") if self._token_file else self._token).strip()
+            token = first_token(Path(self._token_file).read_bytes()) if self._token_file else self._token.strip()
         except (OSError, ValueError) as e:
             raise InvalidArgument(f"cannot read the access token file {self._token_file}: {e}") from e
         if not re.fullmatch(r"[!-~]+" if self._token_file else r"[!-~]*", token):

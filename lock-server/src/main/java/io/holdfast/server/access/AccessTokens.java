@@ -2,6 +2,7 @@ package io.holdfast.server.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.protocol.AccessTokenLines;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -91,10 +92,10 @@ public final class AccessTokens {
     private static Accepted read(Path file) throws IOException {
         FileTime changed = Files.getLastModifiedTime(file);
         List<String> tokens = new ArrayList<>();
-        List<String> lines = Files.readAllLines(file);
+        List<String> lines = AccessTokenLines.read(file);
         for (int i = 0; i < lines.size(); i++) {
-            String line = InvisibleCharacters.strip(lines.get(i)).strip();
-            if (line.isEmpty() || line.startsWith("#")) {
+            String line = lines.get(i);
+            if (line.isEmpty()) {
                 continue;
             }
             if (!FORM.matcher(line).matches()) {

@@ -23,12 +23,15 @@ import io.holdfast.v1.KeepAliveResponse;
 import io.holdfast.v1.RenewLeasesRequest;
 import io.holdfast.v1.SessionServiceGrpc;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A door that asks for access tokens. */
 class AccessTokensTest {
@@ -75,6 +78,17 @@ class AccessTokensTest {
         var refusal = StatusProto.toStatusRuntimeException(
                 com.google.rpc.Status.parseFrom(answered.next().getAnswers(0).getError()));
         assertThat(TestDoor.infoOf(refusal).getReason()).isEqualTo("ACCESS_DENIED");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "ISO-8859-1", "UTF-16", "x-UTF-16LE-BOM"})
+    void a_comment_can_follow_a_token_in_each_usual_encoding(String encoding) throws IOException {
+        String text = "# für alle\r\nfirst-token-0123456789  # Jürgen\r\nsecond#token-0123456789\t#old\r\n";
+        AccessTokens tokens =
+                AccessTokens.in(Files.writeString(folder.resolve("other"), text, Charset.forName(encoding)));
+
+        assertThat(tokens.own()).isEqualTo("first-token-0123456789");
+        assertThat(tokens.accepts("second#token-0123456789")).isTrue();
     }
 
     private boolean isDenied() {

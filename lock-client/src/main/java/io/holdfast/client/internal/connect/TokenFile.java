@@ -1,6 +1,6 @@
 package io.holdfast.client.internal.connect;
 
-import io.holdfast.protocol.InvisibleCharacters;
+import io.holdfast.protocol.AccessTokenLines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,10 +65,8 @@ public final class TokenFile implements Supplier<String> {
     }
 
     private static Optional<String> read(Path file) throws IOException {
-        try (Stream<String> lines = Files.lines(file)) {
-            return lines.map(line -> InvisibleCharacters.strip(line).strip())
-                    .filter(line -> !line.isEmpty() && !line.startsWith("#"))
-                    .findFirst();
-        }
+        return AccessTokenLines.read(file).stream()
+                .filter(line -> !line.isEmpty())
+                .findFirst();
     }
 }
