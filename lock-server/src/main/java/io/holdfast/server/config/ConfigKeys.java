@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * All keys of the configuration file, in the order of {@code config/holdfast.yaml}: type, default, allowed values and
@@ -382,23 +383,24 @@ public final class ConfigKeys {
 
     private static ConfigKey<Duration> duration(
             String name, String defaultText, String min, String max, String explanation) {
+        Function<String, Optional<Duration>> parser =
+                text -> inRange(Quantity.duration(text), Quantity.duration(min), Quantity.duration(max));
+        Predicate<String> isAllowed = text -> parser.apply(text).isPresent();
         return new ConfigKey<>(
                 name,
                 defaultText,
                 min + " to " + max,
                 explanation,
-                text -> inRange(Quantity.duration(text), Quantity.duration(min), Quantity.duration(max)),
-                text -> Quantity.durationHint(text, defaultText));
+                parser,
+                text -> Quantity.durationHint(text, defaultText, isAllowed));
     }
 
     private static ConfigKey<Long> size(String name, String defaultText, String min, String max, String explanation) {
+        Function<String, Optional<Long>> parser =
+                text -> inRange(Quantity.bytes(text), Quantity.bytes(min), Quantity.bytes(max));
+        Predicate<String> isAllowed = text -> parser.apply(text).isPresent();
         return new ConfigKey<>(
-                name,
-                defaultText,
-                min + " to " + max,
-                explanation,
-                text -> inRange(Quantity.bytes(text), Quantity.bytes(min), Quantity.bytes(max)),
-                Quantity::bytesHint);
+                name, defaultText, min + " to " + max, explanation, parser, text -> Quantity.bytesHint(text, isAllowed));
     }
 
     private static ConfigKey<Integer> count(String name, String defaultText, int min, int max, String explanation) {

@@ -43,6 +43,10 @@ public record HostPort(String host, int port) {
             return Optional.of("Leave out " + text.substring(0, text.indexOf("://") + 3));
         }
         int colon = text.lastIndexOf(':');
+        Optional<Integer> onlyPort = colon <= 0 ? port(text.substring(colon + 1)) : Optional.empty();
+        if (onlyPort.isPresent()) {
+            return Optional.of("The host is missing, for example 127.0.0.1:" + onlyPort.get());
+        }
         if (colon < 0) {
             return Optional.of("The port is missing, for example " + text + ":7401");
         }

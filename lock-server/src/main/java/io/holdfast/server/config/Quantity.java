@@ -2,8 +2,10 @@ package io.holdfast.server.config;
 
 import io.holdfast.protocol.DurationText;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -47,18 +49,29 @@ final class Quantity {
                 });
     }
 
-    /** {@return a correction if the text is a duration without a unit; it suggests the unit of the default} */
-    static Optional<String> durationHint(String text, String defaultText) {
-        String unit = defaultText.replaceFirst("^.*[0-9]", "").strip();
-        return COUNT.matcher(text).matches()
-                ? Optional.of("The unit is missing: write " + text + (unit.matches("ms|s|m|h") ? unit : "s"))
-                : Optional.empty();
+    /** {@return a correction if the text is a duration without a unit; it prefers the unit of the default} */
+    static Optional<String> durationHint(String text, String defaultText, Predicate<String> isAllowed) {
+        String usual = defaultText.replaceFirst("^.*[0-9]", "").strip();
+        return missingUnit(text, List.of(usual, "s", "ms", "m", "h"), isAllowed);
+    }
+
+    /** Suggests the first unit with which the number is allowed. */
+    private static Optional<String> missingUnit(String text, List<String> units, Predicate<String> isAllowed) {
+        if (!COUNT.matcher(text).matches()) {
+            return Optional.empty();
+        }
+        Optional<String> allowed =
+                units.stream().map(unit -> text + unit).filter(isAllowed).findFirst();
+        return Optional.of(
+                "The unit is missing" + allowed.map(it -> ": write " + it).orElse(""));
     }
 
     /** {@return a correction if the unit of a size is missing or ambiguous, as in 32MB} */
-    static Optional<String> bytesHint(String text) {
+    static Optional<String> bytesHint(String text, Predicate<String> isAllowed) {
         if (COUNT.matcher(text).matches()) {
-            return Optional.of("The unit is missing: write " + text + "B for bytes, or KiB, MiB or GiB");
+            return isAllowed.test(text + "B")
+                    ? Optional.of("The unit is missing: write " + text + "B for bytes, or KiB, MiB or GiB")
+                    : missingUnit(text, List.of("MiB", "KiB", "GiB"), isAllowed);
         }
         Matcher parts = DECIMAL_BYTES.matcher(compact(text));
         return parts.matches()
