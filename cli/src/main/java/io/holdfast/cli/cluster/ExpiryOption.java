@@ -2,15 +2,19 @@ package io.holdfast.cli.cluster;
 
 import io.holdfast.cli.output.JsonObject;
 import io.holdfast.cli.output.LocalTimes;
+import io.holdfast.cli.output.Printer;
 import io.holdfast.client.AccessAdmin;
 import io.holdfast.protocol.DurationText;
 import io.holdfast.protocol.InvisibleCharacters;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
@@ -19,23 +23,41 @@ import picocli.CommandLine.TypeConversionException;
 /** The option for the end date of a new access token. */
 final class ExpiryOption {
     private static final String FORMS =
-            "write a duration such as 90d, or a date such as 2030-03-31 or 2030-03-31T18:00";
+            "write a duration such as 90d, 12w, 6mo or 1y, or a date such as 2030-03-31 or 2030-03-31T18:00";
     private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
+
+    /** Years, months and weeks, and a rest for {@link DurationText}. */
+    private static final Pattern CALENDAR =
+            Pattern.compile("(?i)(?:(\\d{1,6}) *y(?:ears?|rs?)? *)?(?:(\\d{1,6}) *mo(?:nths?)? *)?"
+                    + "(?:(\\d{1,6}) *w(?:eeks?)? *)?(.*)");
+
+    /** In many programs, a capital M is a month. */
+    private static final Pattern CAPITAL_M = Pattern.compile("(?:.*[yY] *)?(\\d+) *M");
 
     @Option(
             names = "--expires",
             paramLabel = "WHEN",
             converter = Converter.class,
-            description = "When the token stops working: after a duration (90d), at the start of a day (2030-03-31), or"
-                    + " at a time (2030-03-31T18:00Z). Local time without an offset (default: never).")
+            description = "When the token stops working: after a duration (90d, 12w, 6mo, 1y; m is a minute), at the"
+                    + " start of a day (2030-03-31), or at a time (2030-03-31T18:00Z). Local time without an offset"
+                    + " (default: never).")
     private @Nullable Instant expires;
 
     /** Reads the value of the option. */
     static final class Converter implements ITypeConverter<Instant> {
         @Override
         public Instant convert(String text) {
-            return parse(text, ZonedDateTime.now(ZoneId.systemDefault()));
+            Instant end = parse(text, ZonedDateTime.now(ZoneId.systemDefault()));
+            warning(text).ifPresent(it -> Printer.note("holdfast: warning: " + it));
+            return end;
         }
+    }
+
+    static Optional<String> warning(String typed) {
+        Matcher minutes = CAPITAL_M.matcher(InvisibleCharacters.strip(typed).strip());
+        return minutes.matches()
+                ? Optional.of("in --expires, %1$sM means minutes; for months, write %1$smo".formatted(minutes.group(1)))
+                : Optional.empty();
     }
 
     static Instant parse(String typed, ZonedDateTime now) {
@@ -44,7 +66,7 @@ final class ExpiryOption {
         try {
             end = text.matches("\\d{4}-.*")
                     ? LocalTimes.parseWithDate(text, now).orElseThrow(IllegalArgumentException::new)
-                    : now.toInstant().plus(DurationText.parse(text));
+                    : after(text, now);
         } catch (IllegalArgumentException | ArithmeticException e) {
             throw new TypeConversionException("'" + text + "' is neither a duration nor a date; " + FORMS);
         } catch (DateTimeException e) {
@@ -54,6 +76,22 @@ final class ExpiryOption {
             throw new TypeConversionException("'" + text + "' must be in the future, before the year 10000; " + FORMS);
         }
         return end.truncatedTo(ChronoUnit.MILLIS);
+    }
+
+    private static Instant after(String duration, ZonedDateTime now) {
+        Matcher parts = CALENDAR.matcher(duration);
+        if (!parts.matches() || parts.start(4) == 0) {
+            return now.toInstant().plus(DurationText.parse(duration));
+        }
+        String rest = parts.group(4);
+        return now.plusMonths(12 * count(parts.group(1)) + count(parts.group(2)))
+                .plusWeeks(count(parts.group(3)))
+                .toInstant()
+                .plus(rest.isEmpty() ? Duration.ZERO : DurationText.parse(rest));
+    }
+
+    private static long count(@Nullable String digits) {
+        return digits == null ? 0 : Long.parseLong(digits);
     }
 
     /** {@return a new access token of a principal} */
