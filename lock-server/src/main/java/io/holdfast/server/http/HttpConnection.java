@@ -559,7 +559,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         SSLSession tls = tls(client().channel());
         boolean canIdentify = site.security().access().canIdentify(headers, tls);
         if (canIdentify) {
-            var unused = site.security().access().identify(headers, tls);
+            ClientEntry.of(client().channel())
+                    .identified(site.security().access().identify(headers, tls).name());
         }
         return canIdentify;
     }

@@ -130,6 +130,17 @@ class HttpPermissionsTest {
         assertThat(status(get("/healthz"), Optional.empty())).isEqualTo(200);
     }
 
+    @Test
+    void the_connection_that_reads_the_metrics_is_listed_with_its_principal() throws Exception {
+        assertThat(status(get("/metrics"), Optional.of(new PermissionCases.Row(Permission.READ, false).token())))
+                .isEqualTo(200);
+
+        assertThat(access.limits().registry().clients().map(it -> it.listed().origin()))
+                .filteredOn(it -> it.protocol().equals("http"))
+                .singleElement()
+                .satisfies(it -> assertThat(it.principal()).isNotEmpty());
+    }
+
     private HttpRequest.Builder get(String path) {
         return HttpRequest.newBuilder(URI.create("http://localhost:" + door.port() + path));
     }
