@@ -130,7 +130,8 @@ export function health() {
   const spare = members.length - silent.length - needed
   const troubles = members.flatMap(({ member, status }) =>
     (status?.troubles || []).filter(it => leader || it.kind !== 'NO_LEADER').map(it => ({ node: member.nodeId, ...it })))
-  const more = troubles.map(it => `${it.node}: ${it.message}. ${REMEDIES[it.kind] || ''}`)
+  const nodesWith = trouble => troubles.filter(it => it.message === trouble.message).map(it => it.node)
+  const more = [...new Set(troubles.map(it => `${list(nodesWith(it), 'and')}: ${it.message}. ${REMEDIES[it.kind] || ''}`))]
   const doNot = silent.length === 1 ? 'does not answer' : 'do not answer'
   if (spare < 0) {
     const choice = silent.length > -spare ? `${-spare > 1 ? `at least ${-spare} of ` : ''}${list(silent, 'or')}` : list(silent, 'and')
@@ -158,7 +159,8 @@ export function health() {
     }
   }
   if (more.length) {
-    return { level: 'warn', title: `The cluster works, but ${list([...new Set(troubles.map(it => it.node))], 'and')} needs attention.`, advice: more[0], more: more.slice(1) }
+    const nodes = [...new Set(troubles.map(it => it.node))]
+    return { level: 'warn', title: `The cluster works, but ${list(nodes, 'and')} ${nodes.length === 1 ? 'needs' : 'need'} attention.`, advice: more[0], more: more.slice(1) }
   }
   if (deadlocks(cluster.waits || []).length) {
     return { level: 'warn', title: 'The cluster works, but some clients wait for each other.', advice: '', more }

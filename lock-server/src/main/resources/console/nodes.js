@@ -12,13 +12,16 @@ function size(bytes) {
   return `${number((bytes / 1024 ** unit).toFixed(unit > 2 ? 1 : 0))} ${BYTES[unit]}`
 }
 
+/** Each node reports the same access tokens, and the start page names them once. */
+const isOfNode = trouble => trouble.kind !== 'TOKEN_EXPIRES'
+
 /** A row for each node, with a last cell for its actions if there are any. */
 export function nodeTable(actions) {
   const ahead = Math.max(0, ...cluster.members.map(it => Number(it.status?.appliedIndex || 0)))
   return table('Nodes', ['Node', 'State', { text: 'Entries behind', class: 'number' }, { text: 'Leases', class: 'number' },
     { text: 'Disk free', class: 'number' }, 'Address', 'Version', 'Certificate expires', ...(actions ? [''] : [])],
   cluster.members.map(({ member, status, error }) => {
-    const trouble = status ? status.troubles.map(it => it.message).join('; ') : error || 'does not answer'
+    const trouble = status ? status.troubles.filter(isOfNode).map(it => it.message).join('; ') : error || 'does not answer'
     const role = status && (status.nodeId === cluster.leader ? 'leader' : status.waiting ? 'waiting' : status.role.toLowerCase())
     return h('tr', { 'data-key': member.nodeId },
       h('td', null, h('span', { class: `dot ${status ? (trouble ? 'warn' : 'good') : 'bad'}` }), member.nodeId),

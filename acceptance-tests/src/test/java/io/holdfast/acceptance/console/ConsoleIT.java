@@ -301,6 +301,38 @@ final class ConsoleIT {
     }
 
     @Test
+    void a_warning_of_all_nodes_is_shown_once() {
+        open("n1", "#/", "The cluster is healthy.");
+
+        browser.executeScript("""
+                const fetchFromNode = fetch
+                window.fetch = async (...request) => {
+                  const response = await fetchFromNode(...request)
+                  if (!response.url.includes('/v1/nodes')) return response
+                  const body = await response.json()
+                  body.members.forEach(it => it.status?.troubles.push({ kind: 'TOKEN_EXPIRES', message: 'a token ends soon' }))
+                  return Response.json(body)
+                }
+                """);
+
+        awaitText("n1, n2 and n3 need attention.");
+        assertThat(text()).containsOnlyOnce("a token ends soon").contains("n1, n2 and n3: a token ends soon");
+    }
+
+    @Test
+    void the_start_page_shows_whole_holders() {
+        open("n1", "#/", "Held longest");
+        await().atMost(PATIENCE)
+                .until(() -> !browser.findElements(By.className("who")).isEmpty());
+
+        assertThat(browser.executeScript("""
+                        const holder = document.querySelector('.who')
+                        holder.textContent = 'Redis client 1234 10.200.100.123:54321'
+                        return holder.scrollWidth <= holder.clientWidth
+                        """)).isEqualTo(true);
+    }
+
+    @Test
     void the_time_of_a_grant_does_not_depend_on_how_much_lease_time_has_passed() {
         open("n1", lockPage("search/index"), "Held by worker-12 since");
         String since = text().replaceFirst("(?s).*( since \\S+ \\S+ \\().*", "$1");
