@@ -13,6 +13,8 @@ image:
   # Empty: the version of the chart.
   tag: ""
   pullSecrets: []
+  # Always, IfNotPresent or Never. Empty: the default of Kubernetes.
+  pullPolicy: ""
 
 tls:
   # A secret with tls.crt, tls.key and ca.crt. The certificate must name each pod, and allow client authentication.
@@ -48,8 +50,11 @@ ports: { client: 7401, raft: 7411, redis: 7421, http: 7431, metrics: 7441, etcd:
 # More groups of keys for the configuration of each node, such as {clients: {max-requests-per-second: 1000}}.
 config: {}
 
-# Java's heap. The limit of the container's memory must leave room for the rest: see docs/operators/memory.md.
+# Java's heap: see docs/operators/memory.md. The chart refuses a heap above the memory limit, and warns if less than
+# 256 MiB are left for the rest of the process.
 heap: 512m
+# More options for the JVM of a node.
+javaOptions: ""
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
@@ -70,6 +75,25 @@ storage:
 spreadBy: kubernetes.io/hostname
 nodeSelector: {}
 tolerations: []
+# For the nodes, in addition to spreadBy. A constraint without a labelSelector selects the nodes.
+affinity: {}
+topologySpreadConstraints: []
+
+# For all objects and pods, except the volume claims of the nodes.
+commonLabels: {}
+commonAnnotations: {}
+# For the service that leads to the ready nodes.
+serviceAnnotations: {}
+
+# For all pods: nodes, backups and recovery. The lists have the form that they have in a pod.
+podLabels: {}
+podAnnotations: {}
+priorityClassName: ""
+serviceAccountName: ""
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
 
 networkPolicy:
   enabled: true
@@ -86,8 +110,20 @@ backup:
   everyHours: 1
   # The number of files. Each backup replaces the oldest one.
   keep: 48
-  # An existing volume claim for the files, which is required. They contain secrets.
+  # An existing volume claim for the files, which is required. They contain secrets. For a restore, each host must be
+  # able to mount it, one after the other.
   claimName: ""
+
+# Set these only on the command line, as docs/operators/kubernetes.md shows. No node runs while a step is set.
+recovery:
+  # stop: starts a pod that has the backups. restore: starts a job for each node, which writes a backup to a new volume.
+  step: ""
+  # For stop: the node whose volume the pod also gets, such as holdfast-2.
+  node: ""
+  # For restore: the name of the backup in the volume backup.claimName.
+  file: ""
+  # For restore: the output of "date +%s" after all nodes have stopped. It works once, within an hour.
+  epoch: 0
 
 serviceMonitor:
   # For the Prometheus Operator.

@@ -4,26 +4,26 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ .Release.Name }}-backup
+  {{- include "holdfast.metadata" (list . dict dict) }}
 spec:
   schedule: {{ ternary "5 0 * * *" (printf "5 */%d * * *" $hours) (eq $hours 24) | quote }}
   timeZone: Etc/UTC
   concurrencyPolicy: Forbid
+  suspend: {{ not (empty (include "holdfast.recoveryStep" .)) }}
   jobTemplate:
     spec:
       backoffLimit: 3
       activeDeadlineSeconds: 3000
       template:
         metadata:
-          labels: { app.kubernetes.io/name: holdfast-backup, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
+          {{- include "holdfast.podMetadata" (list . "holdfast-backup" dict) | nindent 10 }}
         spec:
           restartPolicy: Never
           {{- include "holdfast.pod" . | nindent 10 }}
-            - name: backups
-              persistentVolumeClaim:
-                claimName: {{ required "backup.claimName is not set; it must name a volume claim for the backups" .Values.backup.claimName | quote }}
+            - {{ include "holdfast.backupVolume" . }}
           containers:
             - name: backup
-              # The image has no "date" or "rm". The name of a scheduled job ends with its time in minutes since 1970,
+              # The image has no "date". The name of a scheduled job ends with its time in minutes since 1970,
               # which chooses the file to replace. Kubernetes turns $$ into $.
               command:
                 - /bin/sh
@@ -41,6 +41,6 @@ spec:
                 - name: JOB
                   valueFrom:
                     fieldRef: { fieldPath: "metadata.labels['job-name']" }
-                {{- include "holdfast.connection" . | nindent 16 }}
+                {{- include "holdfast.variables" . | nindent 16 }}
               resources: {{ toJson .Values.resources }}
 {{- end }}

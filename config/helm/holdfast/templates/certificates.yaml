@@ -4,6 +4,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: {{ .Release.Name }}-self-signed
+  {{- include "holdfast.metadata" (list . dict dict) }}
 spec:
   selfSigned: {}
 ---
@@ -11,6 +12,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ .Release.Name }}-ca
+  {{- include "holdfast.metadata" (list . dict dict) }}
 spec:
   isCA: true
   commonName: Holdfast CA
@@ -25,6 +27,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: {{ .Release.Name }}-ca
+  {{- include "holdfast.metadata" (list . dict dict) }}
 spec:
   ca: { secretName: {{ .Release.Name }}-ca }
 ---
@@ -33,6 +36,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ .Release.Name }}
+  {{- include "holdfast.metadata" (list . dict dict) }}
 spec:
   secretName: {{ .Values.tls.secretName | quote }}
   # Not a valid name of a principal, so the certificate alone has no permissions.

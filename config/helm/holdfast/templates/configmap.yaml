@@ -1,15 +1,10 @@
-{{- range $key := list "cluster" "node" "data" "members" "bind" "tls" "access" }}
-{{- if hasKey $.Values.config $key }}
-{{- fail (printf "config.%s is set, but the chart writes this key itself; use the other values of the chart" $key) }}
-{{- end }}
-{{- end }}
 {{- $hosts := splitList " " (include "holdfast.hosts" .) -}}
 # One configuration for each pod.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ .Release.Name }}
-  labels: {{ include "holdfast.selector" . }}
+  {{- include "holdfast.metadata" (list . (include "holdfast.selector" . | fromYaml) dict) }}
 data:
   {{- range $node, $_ := $hosts }}
   {{ $.Release.Name }}-{{ $node }}.yaml: |

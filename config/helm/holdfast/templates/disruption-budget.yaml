@@ -3,7 +3,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .Release.Name }}
-  labels: {{ include "holdfast.selector" . }}
+  {{- include "holdfast.metadata" (list . (include "holdfast.selector" . | fromYaml) dict) }}
 spec:
   maxUnavailable: 1
   selector:

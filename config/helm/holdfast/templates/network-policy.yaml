@@ -4,12 +4,13 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ .Release.Name }}
-  labels: {{ include "holdfast.selector" . }}
+  {{- include "holdfast.metadata" (list . (include "holdfast.selector" . | fromYaml) dict) }}
 spec:
   podSelector:
     matchLabels: {{ include "holdfast.selector" . }}
   policyTypes: [Ingress]
   ingress:
+    # A follower forwards requests to the client port of the leader, and is not ready if it cannot.
     - ports: [{ port: raft }, { port: client }]
       from:
         - podSelector:

@@ -3,7 +3,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ .Release.Name }}
-  labels: {{ toJson .Values.serviceMonitor.labels }}
+  {{- include "holdfast.metadata" (list . .Values.serviceMonitor.labels dict) }}
 spec:
   # Only the headless service has this port. It also lists the pods that are not ready.
   selector:

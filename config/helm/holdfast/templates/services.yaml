@@ -1,9 +1,9 @@
-# Gives each pod a name. The nodes find each other before they are ready, so the names must exist earlier.
+# Gives each pod a name. A node is ready only after it has reached the others by their names, so these must exist earlier.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}
-  labels: {{ include "holdfast.selector" . }}
+  {{- include "holdfast.metadata" (list . (include "holdfast.selector" . | fromYaml) dict) }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -18,7 +18,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-ready
-  labels: {{ include "holdfast.selector" . }}
+  {{- include "holdfast.metadata" (list . (include "holdfast.selector" . | fromYaml) .Values.serviceAnnotations) }}
 spec:
   selector: {{ include "holdfast.selector" . }}
   ports:

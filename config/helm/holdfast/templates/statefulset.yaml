@@ -2,10 +2,10 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ .Release.Name }}
-  labels: {{ include "holdfast.selector" . }}
+  {{- include "holdfast.metadata" (list . (include "holdfast.selector" . | fromYaml) dict) }}
 spec:
   serviceName: {{ .Release.Name }}
-  replicas: {{ .Values.nodes }}
+  replicas: {{ if include "holdfast.recoveryStep" . }}0{{ else }}{{ .Values.nodes }}{{ end }}
   # A new cluster starts only when all its members have found each other.
   podManagementPolicy: Parallel
   # An update restarts one node at a time, and waits until it serves requests again.
@@ -15,18 +15,13 @@ spec:
     matchLabels: {{ include "holdfast.selector" . }}
   template:
     metadata:
-      labels: {{ include "holdfast.selector" . }}
-      # A node reads its configuration at its start, so a change restarts the nodes.
-      annotations: { checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum | quote }} }
+      # A node reads its configuration at its start, so a change of the checksum restarts the nodes.
+      {{- $checksum := include (print .Template.BasePath "/configmap.yaml") . | sha256sum }}
+      {{- include "holdfast.podMetadata" (list . "holdfast" (dict "checksum/config" $checksum)) | nindent 6 }}
     spec:
       terminationGracePeriodSeconds: 30
-      {{- with .Values.spreadBy }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: {{ . | quote }}
-              labelSelector:
-                matchLabels: {{ include "holdfast.selector" $ }}
+      {{- with include "holdfast.placement" (list . "holdfast") | trim }}
+      {{- . | nindent 6 }}
       {{- end }}
       {{- include "holdfast.pod" . | nindent 6 }}
         - name: config
@@ -41,7 +36,7 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            - { name: HOLDFAST_SERVER_OPTS, value: -Xmx{{ .Values.heap }} }
+            - { name: HOLDFAST_SERVER_OPTS, value: {{ print "-Xmx" .Values.heap " " (.Values.javaOptions | default "") | trim | quote }} }
             {{- if eq (toString .Values.logFormat) "json" }}
             - { name: HOLDFAST_LOG_FORMAT, value: json }
             {{- end }}
@@ -50,7 +45,7 @@ spec:
             - { name: HOLDFAST_WAIT_FOR_ARCHIVES, value: "true" }
             {{- end }}
             # For "kubectl exec".
-            {{- include "holdfast.connection" . | nindent 12 }}
+            {{- include "holdfast.variables" . | nindent 12 }}
           ports:
             {{- range splitList " " (print (include "holdfast.clientPorts" .) " raft metrics") }}
             - { name: {{ . }}, containerPort: {{ index $.Values.ports . }} }
@@ -75,9 +70,4 @@ spec:
     - metadata:
         name: data
       spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
-        storageClassName: {{ . | quote }}
-        {{- end }}
-        resources:
-          requests: { storage: {{ .Values.storage.size | quote }} }
+        {{- include "holdfast.dataClaim" . | nindent 8 }}

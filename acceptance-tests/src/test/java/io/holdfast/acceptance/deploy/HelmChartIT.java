@@ -30,10 +30,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Renders the Helm chart, and runs its containers as processes on loopback addresses. */
 class HelmChartIT {
     private static final String CHART = "config/helm/holdfast";
+    private static final String RESTORE = "recovery.step=restore,recovery.file=a.zip,recovery.epoch=1800000000";
     private static final Duration MAX_WAIT = Duration.ofMinutes(2);
 
     @TempDir
@@ -91,13 +93,117 @@ class HelmChartIT {
                 "tls.clientCertificate=false | clientCertificate",
                 "access.secretName= | secretName",
                 "config.tls.raft=insecure | config.tls is set",
-                "backup.enabled=true | backup.claimName is not set"
+                "backup.enabled=true | backup.claimName is not set",
+                "heap=2g | heap is 2g, but resources.limits.memory is only 1024 MiB",
+                "heap=1g,resources.limits.memory=1G | only 953 MiB",
+                "heap=1600m,resources.limits.memory=1.5Gi | only 1536 MiB",
+                "resources.limits.memory=400000000 | only 381 MiB",
+                "resources.limits.memory=4e8 | only 381 MiB",
+                "javaOptions=-Xmx2g | set the size of the heap with the value heap",
+                "podLabels.app\\.kubernetes\\.io/name=locks | by which the chart selects its pods",
+                "extraEnv[0].name=HOLDFAST_SERVER_OPTS | use the value javaOptions",
+                "recovery.step=stop | backup.claimName is not set",
+                "recovery.file=a.zip | set it to restore, or remove both values",
+                "backup.claimName=b,recovery.step=restore,recovery.epoch=1 | recovery.file is not set",
+                "backup.claimName=b,recovery.step=restore,recovery.file=a.zip | recovery.epoch is not set",
+                "backup.claimName=b,recovery.step=stop,recovery.node=2a | one of holdfast-0, holdfast-1, holdfast-2"
             })
     void a_wrong_value_is_refused_by_its_name(String value, String error) throws Exception {
         Result result = template(value);
 
         assertThat(result.code()).isNotZero();
         assertThat(result.output()).contains(error);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"heap=1g", "heap=2g,resources.limits=null", "heap=2g,resources=null"})
+    void a_heap_within_the_limit_or_without_a_limit_is_accepted(String values) throws Exception {
+        assertThat(template(values).ok()).contains("kind: StatefulSet");
+    }
+
+    @Test
+    void the_usual_values_reach_all_pods_and_change_no_fixed_field() throws Exception {
+        String usual = "commonLabels.team=a,commonAnnotations.owner=b,podLabels.tier=c,podAnnotations.mesh=d,"
+                + "priorityClassName=high,serviceAccountName=locks,image.pullPolicy=Always,"
+                + "extraEnv[0].name=TZ,extraEnv[0].value=UTC,extraEnvFrom[0].secretRef.name=more,"
+                + "extraVolumes[0].name=audit,extraVolumeMounts[0].name=audit,javaOptions=-Xss1m,"
+                + "serviceAnnotations.lb=e,topologySpreadConstraints[0].topologyKey=zone,"
+                + "affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey=rack,"
+                + "backup.enabled=true,backup.claimName=b,tls.certManager.enabled=true,serviceMonitor.enabled=true,";
+        List<JsonNode> objects = objects(template(usual + RESTORE).ok());
+        JsonNode set = object(objects, "StatefulSet", "holdfast");
+        List<JsonNode> pods = List.of(
+                set.at("/spec/template"),
+                object(objects, "CronJob", "holdfast-backup").at("/spec/jobTemplate/spec/template"),
+                object(objects, "Job", "holdfast-0-restore-1800000000").at("/spec/template"),
+                object(objects(template(usual + "recovery.step=stop").ok()), "Pod", "holdfast-recovery"));
+
+        for (JsonNode pod : pods) {
+            assertThat(pod.at("/metadata/labels").toString()).contains("\"team\":\"a\"", "\"tier\":\"c\"");
+            assertThat(pod.at("/metadata/annotations").toString()).contains("\"owner\":\"b\"", "\"mesh\":\"d\"");
+            assertThat(pod.at("/spec/priorityClassName").asText()).isEqualTo("high");
+            assertThat(pod.at("/spec/serviceAccountName").asText()).isEqualTo("locks");
+            assertThat(pod.at("/spec/volumes").findValuesAsText("name")).contains("audit");
+            JsonNode container = pod.at("/spec/containers/0");
+            assertThat(container.path("imagePullPolicy").asText()).isEqualTo("Always");
+            assertThat(container.findValuesAsText("name")).contains("TZ", "more", "audit");
+        }
+        assertThat(objects)
+                .filteredOn(it -> !it.path("kind").asText().equals("PersistentVolumeClaim"))
+                .allSatisfy(it ->
+                        assertThat(it.at("/metadata/labels/team").asText()).isEqualTo("a"));
+        assertThat(object(objects, "Service", "holdfast-ready")
+                        .at("/metadata/annotations/lb")
+                        .asText())
+                .isEqualTo("e");
+        assertThat(set.findValuesAsText("value")).contains("-Xmx512m -Xss1m");
+        assertThat(set.findValuesAsText("topologyKey"))
+                .containsExactlyInAnyOrder("rack", "kubernetes.io/hostname", "zone");
+        assertThat(set.at("/spec/template/spec/topologySpreadConstraints/0/labelSelector"))
+                .isEqualTo(set.at("/spec/selector"));
+        JsonNode plain = object(objects(template("nodes=3").ok()), "StatefulSet", "holdfast");
+        for (String fixed : List.of("/spec/selector", "/spec/volumeClaimTemplates")) {
+            assertThat(set.at(fixed)).isEqualTo(plain.at(fixed));
+        }
+    }
+
+    @Test
+    void only_jobs_restore_with_one_epoch_while_no_node_or_backup_runs() throws Exception {
+        List<JsonNode> objects = objects(template("nodes=5,backup.enabled=true,backup.claimName=b," + RESTORE)
+                .ok());
+        JsonNode set = object(objects, "StatefulSet", "holdfast");
+
+        assertThat(set.at("/spec/replicas").asInt(-1)).isZero();
+        assertThat(set.toString()).doesNotContain("restore", "backups");
+        assertThat(object(objects, "CronJob", "holdfast-backup")
+                        .at("/spec/suspend")
+                        .asBoolean())
+                .isTrue();
+        for (int i = 0; i < 5; i++) {
+            assertThat(object(objects, "Job", "holdfast-" + i + "-restore-1800000000")
+                            .at("/spec/template/spec/containers/0/command")
+                            .valueStream()
+                            .map(JsonNode::asText))
+                    .endsWith("holdfast-" + i, "a.zip", "1800000000");
+            assertThat(object(objects, "PersistentVolumeClaim", "data-holdfast-" + i)
+                            .get("spec"))
+                    .isEqualTo(set.at("/spec/volumeClaimTemplates/0/spec"));
+        }
+    }
+
+    /** A follower is ready only after it has reached the client port of the leader. */
+    @Test
+    void nodes_that_are_not_ready_reach_each_other_at_both_ports() throws Exception {
+        List<JsonNode> objects = objects(template("networkPolicy.clients=null").ok());
+        JsonNode rule = object(objects, "NetworkPolicy", "holdfast").at("/spec/ingress/0");
+
+        assertThat(rule.findValuesAsText("port")).containsExactly("raft", "client");
+        assertThat(rule.at("/from/0/podSelector"))
+                .isEqualTo(object(objects, "StatefulSet", "holdfast").at("/spec/selector"));
+        assertThat(object(objects, "Service", "holdfast")
+                        .at("/spec/publishNotReadyAddresses")
+                        .asBoolean())
+                .isTrue();
     }
 
     @Test

@@ -1,0 +1,50 @@
+#!/bin/sh
+# Restores a backup to the empty volume of one node. Each epoch works once for each node: a second time, the node would be a
+# member that has forgotten its votes and log entries, and a whole cluster would repeat its fencing tokens.
+#
+# Usage: restore.sh NODE FILE EPOCH
+set -eu
+node=$1 file=$2 epoch=$3
+
+data=/var/lib/holdfast/data
+# A node does not start while its empty folder has this file. Otherwise the nodes would form a new cluster without the backup.
+unfinished=$data/restore-has-failed
+# Has an empty folder for each epoch that was used. It is beside the backups, because it must outlast the volume of the node.
+used=/backups/used-epochs/$node
+max_age=3600
+
+refuse() {
+  echo "holdfast: nothing was restored to $node: $1. To restore a backup, delete the claims of all nodes, and set" \
+    "recovery.epoch to the present output of 'date +%s'" >&2
+  exit 2
+}
+
+if [ ! -e "$data/identity" ]; then
+  (umask 077 && mkdir -p "$data")
+  : >"$unfinished"
+fi
+
+# A copy of the backups may lack the used epochs, so an old epoch is refused too. The image has no "date".
+while read -r key value; do
+  [ "$key" != btime ] || boot=$value
+done </proc/stat
+IFS=. read -r uptime _ </proc/uptime
+age=$((boot + uptime - epoch))
+[ "$age" -le $max_age ] || refuse "recovery.epoch is $epoch, which is $age s old; the limit is $max_age s"
+[ "$age" -ge -60 ] || refuse "recovery.epoch is $epoch, which is in the future"
+
+for earlier in "$used"/*; do
+  [ ! -d "$earlier" ] || [ "$epoch" -gt "${earlier##*/}" ] ||
+    refuse "recovery.epoch is $epoch, but an earlier restore has used ${earlier##*/}"
+done
+mkdir -p "$used"
+mkdir "$used/$epoch"
+sync "$used" "${used%/*}" /backups
+
+[ ! -e "$data/identity" ] || refuse "its volume contains data"
+rm "$unfinished"
+holdfast restore "/backups/$file" --config "/etc/holdfast/config/$node.yaml" --force-new-epoch --epoch "$epoch" || {
+  code=$?
+  : >"$unfinished"
+  exit "$code"
+}
