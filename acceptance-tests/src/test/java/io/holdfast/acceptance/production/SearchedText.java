@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** A page of the manual, a part of it, or the answer of a program, from which the test takes what it needs. */
-record SearchedText(String text) {
-    static SearchedText read(Path file) throws IOException {
+public record SearchedText(String text) {
+    public static SearchedText read(Path file) throws IOException {
         return new SearchedText(Files.readString(file));
     }
 
     /** Returns the text between a heading below the title and the next such heading. */
-    SearchedText section(String heading) {
+    public SearchedText section(String heading) {
         return new SearchedText(all("(?ms)^##+ " + Pattern.quote(heading) + "\n(.*?)(?=^##|\\z)")
                 .getFirst());
     }
@@ -26,7 +26,7 @@ record SearchedText(String text) {
     }
 
     /** Returns the fenced blocks in a shell language or in none, without the indentation that they have in a list. */
-    List<String> shellBlocks() {
+    public List<String> shellBlocks() {
         return Pattern.compile("(?ms)^( *)```(\\w*)\n(.*?)^ *```$")
                 .matcher(text)
                 .results()
@@ -46,7 +46,7 @@ record SearchedText(String text) {
     }
 
     /** Returns the first group of each match. Fails if there is none, so that a changed page cannot empty a test. */
-    List<String> all(String regex) {
+    public List<String> all(String regex) {
         List<String> found = Pattern.compile(regex)
                 .matcher(text)
                 .results()
