@@ -169,7 +169,8 @@ final class ConsoleIT {
 
     /** Locks as in a shop: one that an importer lost by an expiry, and for which others wait now. */
     private static void createLocks() throws Exception {
-        acquire("reports/daily", "importer-3", "etl@batch-1", Duration.ofMillis(500));
+        // On a slow machine, this lease expires before the client learns of its grant.
+        var unused = client.acquire(request("reports/daily", "importer-3", "etl@batch-1", Duration.ofMillis(500)));
         await().atMost(PATIENCE).until(() -> client.get("reports/daily", false).isEmpty());
         for (String name : List.of("reports/daily", "orders/4711", "orders/4712", "payments/visa", "search/index")) {
             acquire(name, "worker-" + name.length(), "shop@app-2", Duration.ofHours(1));

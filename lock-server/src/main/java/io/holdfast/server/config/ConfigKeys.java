@@ -400,7 +400,12 @@ public final class ConfigKeys {
                 text -> inRange(Quantity.bytes(text), Quantity.bytes(min), Quantity.bytes(max));
         Predicate<String> isAllowed = text -> parser.apply(text).isPresent();
         return new ConfigKey<>(
-                name, defaultText, min + " to " + max, explanation, parser, text -> Quantity.bytesHint(text, isAllowed));
+                name,
+                defaultText,
+                min + " to " + max,
+                explanation,
+                parser,
+                text -> Quantity.bytesHint(text, isAllowed));
     }
 
     private static ConfigKey<Integer> count(String name, String defaultText, int min, int max, String explanation) {
