@@ -4,7 +4,8 @@
 (* heartbeats. README.md in this folder explains the notation.             *)
 (*                                                                         *)
 (* The state of the store is the number of its changes. Replication.tla    *)
-(* shows that a new leader has all of them (NothingLost).                  *)
+(* shows that a new leader has all of them, and all committed lists of     *)
+(* members (NothingLost).                                                  *)
 (***************************************************************************)
 EXTENDS Integers, FiniteSets, TLC
 
@@ -13,30 +14,51 @@ CONSTANTS
     MaxTerm,         \* limits of the model: the protocol has none of them
     MaxChanges,
     MaxRounds,
-    OnlyNewReplies   \* TRUE: a reply counts if its request was sent after the read arrived.
+    MaxResizes,      \* the number of changes of the members
+    OnlyNewReplies,  \* TRUE: a reply counts if its request was sent after the read arrived.
                      \* FALSE: a mistake. Each reply of the leader's term counts.
+    TestsAgain,      \* TRUE: a round also tests its majority when the members change, and periodically.
+                     \* FALSE: a mistake. It tests its majority only at its start and when a reply arrives.
+    DropsOverdue,    \* TRUE: a round that is overdue is dropped, and its read fails.
+    MembersReply     \* TRUE: each member replies some time. FALSE: it can stay silent for ever.
 
 VARIABLES
-    term,      \* term[n]: the latest term that node n knows
-    leads,     \* the nodes that consider themselves leader of their term
-    changes,   \* the number of changes that any client can know of
-    applied,   \* applied[n]: the number of changes in the state of the leader n
-    round,     \* round[n]: the number of the latest round of heartbeats of n
-    reading,   \* reading[n]: the changes that the waiting read must show; -1 if there is none
-    requests,  \* all heartbeats that were ever sent
-    replies    \* all replies that were ever sent
+    term,         \* term[n]: the latest term that node n knows
+    leads,        \* the nodes that consider themselves leader of their term
+    changes,      \* the number of changes that any client can know of
+    applied,      \* applied[n]: the number of changes in the state of the leader n
+    committed,    \* the latest committed configuration
+    uncommitted,  \* the later configurations that can be in the log of a candidate
+    config,       \* config[n]: the latest configuration in the log of the leader n, which it uses at once
+    round,        \* round[n]: the number of the latest round of heartbeats of n
+    reading,      \* reading[n]: the changes that the waiting read must show; -1 if there is none
+    idle,         \* the leaders whose rounds wait for a reply before they test their majority again
+    requests,     \* all heartbeats that were ever sent
+    replies       \* all replies that were ever sent
 
-vars == <<term, leads, changes, applied, round, reading, requests, replies>>
+configs == <<committed, uncommitted, config>>
+vars == <<term, leads, changes, applied, configs, round, reading, idle, requests, replies>>
 
-IsMajority(nodes) == 2 * Cardinality(nodes) > Cardinality(Node)
+(* A configuration is joint while its old members differ from its new      *)
+(* ones. Each decision then needs a majority of both.                      *)
+Config(old, new, resizes) == [old |-> old, new |-> new, resizes |-> resizes]
+Members(c) == c.old \cup c.new
+IsMajority(nodes, all) == 2 * Cardinality(nodes \cap all) > Cardinality(all)
+IsQuorum(nodes, c) == IsMajority(nodes, c.old) /\ IsMajority(nodes, c.new)
+
+Clusters == SUBSET Node \ {{}}
 
 Init ==
     /\ term = [n \in Node |-> 0]
     /\ leads = {}
     /\ changes = 0
     /\ applied = [n \in Node |-> 0]
+    /\ committed \in {Config(first, first, 0) : first \in IF MaxResizes = 0 THEN {Node} ELSE Clusters}
+    /\ uncommitted = {}
+    /\ config = [n \in Node |-> committed]
     /\ round = [n \in Node |-> 0]
     /\ reading = [n \in Node |-> -1]
+    /\ idle = {}
     /\ requests = {}
     /\ replies = {}
 
@@ -48,60 +70,122 @@ Learn(nodes, t, newLeaders) ==
        /\ leads' = (leads \ behind) \cup newLeaders
        /\ reading' = [n \in Node |-> IF n \in behind THEN -1 ELSE reading[n]]
 
-(* A majority elects n. A frozen leader does not notice that. *)
+(* A quorum elects n. A frozen leader does not notice that. *)
 Elect(n) ==
-    \E voters \in SUBSET Node : \E t \in 1..MaxTerm :
-        /\ n \in voters /\ IsMajority(voters) /\ \A v \in voters : term[v] < t
+    \E voters \in SUBSET Node : \E t \in 1..MaxTerm : \E c \in {committed} \cup uncommitted :
+        /\ n \in voters /\ voters \subseteq Members(c) /\ IsQuorum(voters, c)
+        /\ \A v \in voters : term[v] < t
         /\ Learn(voters, t, {n})
         /\ applied' = [applied EXCEPT ![n] = changes]
-        /\ UNCHANGED <<changes, round, requests, replies>>
+        /\ config' = [config EXCEPT ![n] = c]
+        /\ UNCHANGED <<changes, committed, uncommitted, round, idle, requests, replies>>
 
-(* The leader n commits and applies an entry. None is in flight during a   *)
+(* A quorum stores the log of the leader n, which commits it. Afterwards   *)
+(* no node can be elected with the uncommitted entries of another leader.  *)
+Commit(n) ==
+    \E storing \in SUBSET Node :
+        /\ n \in leads /\ n \in storing /\ IsQuorum(storing, config[n])
+        /\ \A s \in storing : term[s] <= term[n]
+        /\ Learn(storing, term[n], {})
+        /\ committed' = config[n]
+        /\ uncommitted' = {}
+
+(* The leader n commits and applies a change. None is in flight during a   *)
 (* round.                                                                  *)
 Change(n) ==
-    \E storing \in SUBSET Node :
-        /\ n \in leads /\ reading[n] = -1 /\ changes < MaxChanges
-        /\ n \in storing /\ IsMajority(storing) /\ \A s \in storing : term[s] <= term[n]
-        /\ Learn(storing, term[n], {})
-        /\ changes' = changes + 1
-        /\ applied' = [applied EXCEPT ![n] = changes + 1]
-        /\ UNCHANGED <<round, requests, replies>>
+    /\ reading[n] = -1 /\ changes < MaxChanges /\ Commit(n)
+    /\ changes' = changes + 1
+    /\ applied' = [applied EXCEPT ![n] = changes + 1]
+    /\ UNCHANGED <<config, round, idle, requests, replies>>
+
+(* The leader n appends a joint configuration with any new members, or the *)
+(* final one after it. That can happen during a round, and the leader      *)
+(* stops sending to nodes that are no longer members.                      *)
+AppendMembers(n) ==
+    LET c == config[n]
+        next == IF c.old # c.new THEN {Config(c.new, c.new, c.resizes)}
+                ELSE IF c.resizes = MaxResizes THEN {}
+                ELSE {Config(c.new, new, c.resizes + 1) : new \in Clusters \ {c.new}}
+    IN \E appended \in next :
+        /\ n \in leads /\ c = committed
+        /\ config' = [config EXCEPT ![n] = appended]
+        /\ uncommitted' = uncommitted \cup {appended}
+        /\ UNCHANGED <<term, leads, changes, applied, committed, round, reading, idle, requests, replies>>
+
+CommitMembers(n) ==
+    /\ config[n] # committed /\ Commit(n)
+    /\ UNCHANGED <<changes, applied, config, round, idle, requests, replies>>
 
 (* A read arrives at n, which starts a round. *)
 StartRead(n) ==
     /\ n \in leads /\ reading[n] = -1 /\ round[n] < MaxRounds
     /\ round' = [round EXCEPT ![n] = @ + 1]
     /\ reading' = [reading EXCEPT ![n] = changes]
+    /\ idle' = idle \ {n}
     /\ requests' = requests \cup {[leader |-> n, term |-> term[n], round |-> round[n] + 1]}
-    /\ UNCHANGED <<term, leads, changes, applied, replies>>
+    /\ UNCHANGED <<term, leads, changes, applied, configs, replies>>
 
-(* Node n accepts a heartbeat, which can be late or repeated. *)
-Accept(n) ==
+(* Node n accepts a heartbeat of the leader l, which can be late. *)
+Accept(n, l) ==
     \E request \in requests :
-        /\ request.leader # n /\ request.term >= term[n]
+        /\ request.leader = l /\ l # n /\ request.term >= term[n]
+        /\ [from |-> n, to |-> request] \notin replies
         /\ Learn({n}, request.term, {})
         /\ replies' = replies \cup {[from |-> n, to |-> request]}
-        /\ UNCHANGED <<changes, applied, round, requests>>
+        /\ idle' = idle \ {l}
+        /\ UNCHANGED <<changes, applied, configs, round, requests>>
 
-(* Whether the leader n may answer its read. Replies can arrive late. *)
+(* Node n refuses a heartbeat of the leader l, because it knows a later    *)
+(* term.                                                                   *)
+Refuse(n, l) ==
+    /\ reading[l] # -1 /\ term[n] > term[l]
+    /\ Learn({l}, term[n], {})
+    /\ UNCHANGED <<changes, applied, configs, round, idle, requests, replies>>
+
+(* Whether the leader n may answer its read, with its present members.     *)
+(* Replies can arrive late.                                                *)
 IsConfirmed(n) ==
     LET counted == {r \in replies : /\ r.to.leader = n /\ r.to.term = term[n]
                                     /\ OnlyNewReplies => r.to.round = round[n]}
-    IN reading[n] # -1 /\ IsMajority({n} \cup {r.from : r \in counted})
+    IN reading[n] # -1 /\ IsQuorum({n} \cup {r.from : r \in counted}, config[n])
 
-Answer(n) ==
-    /\ IsConfirmed(n)
+(* The round of n tests its majority, and answers the read if it has one. *)
+Test(n) ==
+    /\ reading[n] # -1 /\ n \notin idle
+    /\ reading' = [reading EXCEPT ![n] = IF IsConfirmed(n) THEN -1 ELSE @]
+    /\ idle' = IF IsConfirmed(n) \/ TestsAgain THEN idle ELSE idle \cup {n}
+    /\ UNCHANGED <<term, leads, changes, applied, configs, round, requests, replies>>
+
+(* The round of n is overdue. Its read fails, and the client retries it. *)
+Drop(n) ==
+    /\ DropsOverdue /\ reading[n] # -1
     /\ reading' = [reading EXCEPT ![n] = -1]
-    /\ UNCHANGED <<term, leads, changes, applied, round, requests, replies>>
+    /\ UNCHANGED <<term, leads, changes, applied, configs, round, idle, requests, replies>>
 
-Next == \E n \in Node : Elect(n) \/ Change(n) \/ StartRead(n) \/ Accept(n) \/ Answer(n)
+Next ==
+    \E n \in Node :
+        \/ Elect(n) \/ Change(n) \/ AppendMembers(n) \/ CommitMembers(n)
+        \/ StartRead(n) \/ Test(n) \/ Drop(n)
+        \/ \E l \in Node : Accept(n, l) \/ Refuse(n, l)
 
 Spec == Init /\ [][Next]_vars
+
+(* These steps happen some time if they stay possible. Nothing else must   *)
+(* happen: no election, no further read, no reply of a removed node.       *)
+FairSpec ==
+    /\ Spec
+    /\ \A l \in Node :
+        /\ WF_vars(Test(l) \/ Drop(l))
+        /\ WF_vars(MembersReply /\ \E n \in Members(config[l]) : Accept(n, l) \/ Refuse(n, l))
 
 -----------------------------------------------------------------------------
 (* A read shows each change that a client could know of when it arrived. *)
 NoStaleRead == \A n \in Node : IsConfirmed(n) => applied[n] >= reading[n]
 
-(* Nodes are interchangeable, which saves most of the work. *)
+(* Each read is answered or fails. *)
+EachReadEnds == \A n \in Node : reading[n] # -1 ~> reading[n] = -1
+
+(* Nodes are interchangeable, which saves most of the work. TLC cannot use *)
+(* this for EachReadEnds.                                                  *)
 Symmetry == Permutations(Node)
 =============================================================================

@@ -19,7 +19,9 @@ import tlc2.TLC;
 /** Runs the model checker TLC on a specification, in a process of its own. */
 public final class ModelChecker {
     private static final Pattern VIOLATED = Pattern.compile("Invariant (\\w+) is violated");
-    private static final Pattern STATES = Pattern.compile("(\\d+) distinct states found, \\d+ states left on queue\\.");
+    private static final Pattern NEVER = Pattern.compile("Temporal propert.* violated");
+    private static final Pattern PROPERTY = Pattern.compile("(?m)^PROPERT(?:Y|IES) +(.+)$");
+    private static final Pattern STATES = Pattern.compile("(?m)^\\d+ states generated, (\\d+) distinct states found");
     private static final Pattern EXPECTED = Pattern.compile("Expected: (?:(\\w+) is violated|no violation)\\.");
     private static final String MODULE = ".tla";
     private static final int MAX_ERROR_LINES = 6;
@@ -85,16 +87,20 @@ public final class ModelChecker {
      */
     public Result check(String model, int workers) throws IOException, InterruptedException {
         String output = run(folder, specification(model), model + ".cfg", workers);
-        Matcher violated = VIOLATED.matcher(output);
+        Optional<String> violated = violated(model, output);
         Matcher states = STATES.matcher(output);
-        boolean isViolated = violated.find();
-        if (!states.find() || (!isViolated && !output.contains("No error has been found"))) {
+        if (!states.find() || (violated.isEmpty() && !output.contains("No error has been found"))) {
             throw new IllegalArgumentException("TLC cannot check " + model + ":\n" + errors(output));
         }
-        return new Result(
-                isViolated ? Optional.of(violated.group(1)) : Optional.empty(),
-                Long.parseLong(states.group(1)),
-                output);
+        return new Result(violated, Long.parseLong(states.group(1)), output);
+    }
+
+    /** TLC does not name a violated temporal property, so this returns all that the model lists. */
+    private Optional<String> violated(String model, String output) throws IOException {
+        Matcher found = NEVER.matcher(output).find()
+                ? PROPERTY.matcher(Files.readString(folder.resolve(model + ".cfg")))
+                : VIOLATED.matcher(output);
+        return found.find() ? Optional.of(found.group(1).strip()) : Optional.empty();
     }
 
     /** {@return the first lines about an error, or everything if there are none} */
