@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.toList;
 
 import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.evidence.FinalState.NodeState;
+import io.holdfast.jepsen.health.HealthRecord.Diagnosis;
 import io.holdfast.jepsen.history.Action;
 import io.holdfast.jepsen.history.Answer;
 import io.holdfast.jepsen.history.Operation;
@@ -60,6 +61,19 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
     /** A store refuses new locks before its nodes run out of memory, and continues to renew, release and read. */
     static final Checker BOUNDED_STORE = seenBy("bounded-store", Nemeses.FULL_STORE);
 
+    /** After each change of the members, each member grants a lock and answers a read. */
+    static final Checker MEMBER_CHANGES = seenBy("member-changes", Nemeses.RESIZE);
+
+    /** After a power failure, a node has its log and starts by itself. */
+    static final Checker KEPT_DATA = seenIn(
+            "kept-data",
+            evidence ->
+                    evidence.faults().stream().filter(fault -> fault.nemesis().startsWith(Nemeses.POWER)));
+
+    /** {@code holdfast doctor} exits with 0 in a healthy cluster, and not while a node cannot serve. */
+    static final Checker DOCTOR =
+            new ClusterRule("doctor", evidence -> evidence.health().diagnoses().size(), ClusterRule::wrongDiagnoses);
+
     /** A noisy neighbour harms no quiet client. These never change their node, so another fault excuses any harm. */
     static final Checker QUIET_CLIENTS = seenIn(
             "quiet-clients",
@@ -75,6 +89,9 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
      * one logs an error. The file is checked at the next start.
      */
     private static final String TWO_WRITERS = "RaftStorage: Failed writing configuration";
+
+    /** A node logs this as an error when it is removed, which the nemesis {@code resize} does on purpose. */
+    private static final String REMOVED = "This node was removed from cluster";
 
     @Override
     public Verdict check(Evidence evidence) {
@@ -139,11 +156,38 @@ record ClusterRule(String name, ToIntFunction<Evidence> count, Function<Evidence
     private static List<String> complaints(Evidence evidence) {
         boolean hadBadDisk =
                 evidence.faults().stream().anyMatch(fault -> fault.nemesis().startsWith(Nemeses.DISK));
+        boolean wasResized =
+                evidence.faults().stream().anyMatch(fault -> fault.nemesis().equals(Nemeses.RESIZE));
         return hadBadDisk
                 ? List.of()
                 : evidence.after().complaints().stream()
                         .filter(complaint -> !complaint.contains(TWO_WRITERS))
+                        .filter(complaint -> !(wasResized && complaint.contains(REMOVED)))
                         .toList();
+    }
+
+    private static List<String> wrongDiagnoses(Evidence evidence) {
+        List<String> problems = new ArrayList<>();
+        for (Diagnosis it : evidence.health().diagnoses()) {
+            if (it.fault().isEmpty() && it.exitCode() != 0) {
+                problems.add("doctor exited with " + it.exitCode() + " after all faults were repaired: "
+                        + it.output()
+                                .lines()
+                                .filter(line -> !line.startsWith("ok ") && !line.startsWith("WARNING: "))
+                                .map(String::strip)
+                                .collect(joining(" | ")));
+            } else if (!it.fault().isEmpty() && it.exitCode() == 0 && wasStillPresent(it, evidence)) {
+                problems.add("doctor exited with 0 during this fault: " + it.fault());
+            }
+        }
+        return problems;
+    }
+
+    /** Some nemeses repair the faults of all others. */
+    private static boolean wasStillPresent(Diagnosis diagnosis, Evidence evidence) {
+        return evidence.faults().stream()
+                .anyMatch(
+                        fault -> fault.overlaps(diagnosis.atNanos(), diagnosis.atNanos()) && isAlone(fault, evidence));
     }
 
     private static boolean isAlone(InjectedFault fault, Evidence evidence) {

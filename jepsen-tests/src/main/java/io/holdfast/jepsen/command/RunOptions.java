@@ -13,9 +13,13 @@ import io.holdfast.jepsen.run.RunSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** Where a run stores its evidence, and which network it uses. */
 final class RunOptions {
@@ -39,6 +43,17 @@ final class RunOptions {
                             + " in the folder spec. See docs/contributors/proof.md.")
     private boolean hasTraces;
 
+    @Option(
+            names = "--checkout",
+            paramLabel = "DIR",
+            description =
+                    "Runs the nodes and 'holdfast doctor' of another built checkout, such as that of a release. The"
+                            + " clients stay those of this one.")
+    private @Nullable Path checkout;
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec command;
+
     @Mixin
     private VerdictOptions verdict = new VerdictOptions();
 
@@ -57,7 +72,10 @@ final class RunOptions {
 
     ExitCode run(RunSpec spec, Path folder, boolean isRedis) throws IOException, InterruptedException {
         Evidence evidence = isRedis ? RedisRun.run(spec, folder, JavaCommand.likeThisJvm()) : holdfast(spec, folder);
-        return verdict.report(spec.title(), spec.command() + (isRedis ? " --against redis" : ""), evidence, folder);
+        String repeat = spec.command()
+                + (isRedis ? " --against redis" : "")
+                + (checkout == null ? "" : " --checkout " + checkout);
+        return verdict.report(spec.title(), repeat, evidence, folder);
     }
 
     private Evidence holdfast(RunSpec spec, Path folder) throws IOException, InterruptedException {
@@ -65,10 +83,20 @@ final class RunOptions {
         if (hasTraces && !isTraced) {
             Printer.note("--trace is ignored: it is not possible with clock-jumps, disk-full or restore");
         }
+        Optional<JavaCommand> other = Optional.ofNullable(checkout).map(this::javaOf);
         try (RunProgress progress = new RunProgress(spec)) {
-            JavaCommand java = ClassArchive.quickJava();
-            return new FaultRun(spec, folder, isTraced ? FaultRun.tracing(java) : java, progress)
+            JavaCommand java = other.map(ClassArchive::quick).orElseGet(ClassArchive::quickJava);
+            JavaCommand clientJava = other.isPresent() ? JavaCommand.likeThisJvm() : java;
+            return new FaultRun(spec, folder, isTraced ? FaultRun.tracing(java) : java, clientJava, progress)
                     .run(hasNamespaces ? new NamespaceNetwork() : new ProxyNetwork());
+        }
+    }
+
+    private JavaCommand javaOf(Path other) {
+        try {
+            return JavaCommand.likeThisJvm().ofCheckout(other);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(command.commandLine(), "--checkout " + e.getMessage(), e);
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.holdfast.jepsen.evidence;
 
 import io.holdfast.client.LockEvent;
+import io.holdfast.jepsen.health.HealthRecord;
 import io.holdfast.jepsen.history.RunHistory;
 import io.holdfast.jepsen.nemesis.InjectedFault;
 import java.util.HashMap;
@@ -15,13 +16,15 @@ import java.util.Map;
  * @param faults in the order in which they ended
  * @param served shows when the cluster served clients
  * @param after the state of the cluster at the end
+ * @param health what nodes and {@code holdfast doctor} said about the cluster
  */
 public record Evidence(
         RunHistory history,
         Map<String, List<LockEvent>> events,
         List<InjectedFault> faults,
         List<Served> served,
-        FinalState after) {
+        FinalState after,
+        HealthRecord health) {
     /** The name of the watcher on a host without faults. */
     public static final String OBSERVER = "observer";
 
@@ -30,6 +33,16 @@ public record Evidence(
         events = Map.copyOf(events);
         faults = List.copyOf(faults);
         served = List.copyOf(served);
+    }
+
+    /** Creates evidence without a record of the health. */
+    public Evidence(
+            RunHistory history,
+            Map<String, List<LockEvent>> events,
+            List<InjectedFault> faults,
+            List<Served> served,
+            FinalState after) {
+        this(history, events, faults, served, after, HealthRecord.UNKNOWN);
     }
 
     /** {@return evidence that consists of a history only} */
@@ -58,7 +71,8 @@ public record Evidence(
                         after.before(),
                         after.complaints(),
                         after.late(),
-                        after.members()));
+                        after.members()),
+                health);
     }
 
     /** {@return all events in log order; empty if nobody watched} */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SequenceWriter;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import io.holdfast.client.LockEvent;
+import io.holdfast.jepsen.health.HealthRecord;
 import io.holdfast.jepsen.history.RunHistory;
 import io.holdfast.jepsen.load.EventLog;
 import io.holdfast.jepsen.nemesis.InjectedFault;
@@ -17,7 +18,7 @@ import java.util.TreeMap;
 
 /**
  * The evidence of a run on disk: {@code history.jsonl}, {@code faults.jsonl}, {@code served.jsonl}, {@code after.json},
- * and {@code events-NAME.jsonl} for each watcher.
+ * {@code health.json}, and {@code events-NAME.jsonl} for each watcher.
  *
  * @param path the folder
  */
@@ -32,6 +33,7 @@ public record EvidenceFolder(Path path) {
         writeLines("faults.jsonl", evidence.faults());
         writeLines("served.jsonl", evidence.served());
         writeJson("after.json", evidence.after());
+        writeJson("health.json", evidence.health());
     }
 
     /** {@return the file for the events of a watcher} */
@@ -55,7 +57,10 @@ public record EvidenceFolder(Path path) {
                 readLines("served.jsonl", Served.class),
                 Files.exists(path.resolve("after.json"))
                         ? readJson("after.json", FinalState.class)
-                        : FinalState.UNKNOWN);
+                        : FinalState.UNKNOWN,
+                Files.exists(path.resolve("health.json"))
+                        ? readJson("health.json", HealthRecord.class)
+                        : HealthRecord.UNKNOWN);
     }
 
     /** Writes an object as indented JSON. */

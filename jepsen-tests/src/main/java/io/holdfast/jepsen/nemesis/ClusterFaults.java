@@ -31,26 +31,34 @@ final class ClusterFaults {
         return (targets, random) -> {
             targets.heal();
             NodeProcess added = targets.cluster().startNew();
-            Awaitility.await(added.id() + " waits until it is added")
-                    .atMost(TIMEOUT)
-                    .until(() -> added.status()
-                            .filter(it -> !it.getWaiting().isEmpty())
-                            .isPresent());
-            MemberInfo member = new MemberInfo(
-                    added.id(), added.address().endpoint(), added.address().raftAddress());
-            change(() -> {
-                var unused = targets.operator().admin().addMember(member, TIMEOUT);
-            });
+            add(targets, added);
             return new Fault("added " + added.id(), () -> {
                 targets.heal(); // no other repair runs while this one waits for a majority
-                change(() -> {
-                    var unused = targets.operator().admin().removeMember(added.id());
-                });
+                remove(targets, added);
                 int exit = added.awaitEnd(TIMEOUT);
                 targets.cluster().forget(added);
                 return added.id() + " was a member, was removed, and ended with exit code " + exit;
             });
         };
+    }
+
+    /** Makes a node that has just been started a member. */
+    static void add(FaultTargets targets, NodeProcess added) {
+        Awaitility.await(added.id() + " waits until it is added")
+                .atMost(TIMEOUT)
+                .until(() ->
+                        added.status().filter(it -> !it.getWaiting().isEmpty()).isPresent());
+        MemberInfo member = new MemberInfo(
+                added.id(), added.address().endpoint(), added.address().raftAddress());
+        change(() -> {
+            var unused = targets.operator().admin().addMember(member, TIMEOUT);
+        });
+    }
+
+    static void remove(FaultTargets targets, NodeProcess member) {
+        change(() -> {
+            var unused = targets.operator().admin().removeMember(member.id());
+        });
     }
 
     /** Retries: the effects of other faults may prevent a change for a while. */

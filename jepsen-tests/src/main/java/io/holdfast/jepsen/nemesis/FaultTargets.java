@@ -1,6 +1,7 @@
 package io.holdfast.jepsen.nemesis;
 
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.jepsen.health.HealthWatch;
 import io.holdfast.jepsen.load.LongHolds;
 import io.holdfast.jepsen.load.ServiceProbe;
 import io.holdfast.jepsen.network.Network;
@@ -24,6 +25,7 @@ import java.util.function.Consumer;
  * @param operator a client on a host without faults
  * @param probe shows when the cluster serves clients
  * @param holds acquires locks with a long lease and checks them
+ * @param health records what nodes and {@code holdfast doctor} say
  * @param late receives a line for each time that a node did not catch up after a fault
  */
 public record FaultTargets(
@@ -33,6 +35,7 @@ public record FaultTargets(
         HoldfastClient operator,
         ServiceProbe probe,
         LongHolds holds,
+        HealthWatch health,
         Consumer<String> late) {
     /** The time in which each node must catch up after all faults have ended. */
     public static final Duration CATCH_UP = Duration.ofSeconds(30);

@@ -33,6 +33,18 @@ public final class Nemeses {
     /** Needs a {@link io.holdfast.jepsen.process.SmallDisk}. */
     public static final String FULL_DISK = DISK + "full";
 
+    /** The start of the names of all power failures, which need a {@link io.holdfast.jepsen.process.PowerSupply}. */
+    public static final String POWER = "power-";
+
+    /** Needs nodes {@link io.holdfast.jepsen.process.RealCluster#WITH_LOG_PIPE}. */
+    public static final String UNREAD_LOG = "unread-log";
+
+    /** Checks the service after each change of the members. */
+    public static final String RESIZE = "resize";
+
+    private static final String BLOCKED_PORT = "blocked-client-port";
+    private static final String EXPIRED_CERTIFICATE = "expired-certificate";
+
     /**
      * How long a fault lasts, unless its nemesis needs more time.
      *
@@ -46,7 +58,8 @@ public final class Nemeses {
     /**
      * These leave a majority of the nodes undisturbed, and last so long that clients must be served before they end.
      */
-    private static final Set<String> SERVICE_IS_DUE = Set.of(DISK + "stall", "silent-clients", "idle-connections");
+    private static final Set<String> SERVICE_IS_DUE =
+            Set.of(DISK + "stall", "silent-clients", "idle-connections", BLOCKED_PORT, EXPIRED_CERTIFICATE, UNREAD_LOG);
 
     /** In the order of {@code list}. New ones come last, because the seeds of the matrix follow this order. */
     private static final Map<String, Entry> ALL = new LinkedHashMap<>();
@@ -168,6 +181,28 @@ public final class Nemeses {
                 NeighbourFaults.noise(),
                 2,
                 5);
+        add(RESIZE, "the cluster shrinks to one node and grows by two, while clients read", ResizeFault::start, 1, 2);
+        add(
+                BLOCKED_PORT,
+                "nodes reach the Raft ports of the others, but not their client ports",
+                HostFaults.blockClientPort(),
+                20,
+                24);
+        add(
+                EXPIRED_CERTIFICATE,
+                "the certificate of a node expires, in a second cluster with TLS",
+                HostFaults.expireCertificate(),
+                20,
+                24);
+        add(UNREAD_LOG, "nobody reads the output of the nodes, and the leader changes", HostFaults.stallLogs(), 20, 24);
+        add(POWER + "one", "any node loses all that it has not synced (needs cc)", PowerFaults.fail(Victims.ANY));
+        add(POWER + "all", "all nodes lose all that they have not synced (needs cc)", PowerFaults.fail(Victims.ALL));
+        add(
+                POWER + "early",
+                "a node starts with an empty disk, and its power fails at one of its first syncs (needs cc)",
+                PowerFaults.failEarly(),
+                1,
+                2);
     }
 
     private Nemeses() {}

@@ -114,6 +114,11 @@ public final class ClockedNetwork implements Network {
     }
 
     @Override
+    public void filterClientPort(NetworkPath path, PortFilter filter) {
+        inner.filterClientPort(path, filter);
+    }
+
+    @Override
     public void reset(NetworkPath path) {
         inner.reset(path);
     }

@@ -41,6 +41,11 @@ public interface Network extends AutoCloseable {
         throw new UnsupportedOperationException("this network cannot cross addresses");
     }
 
+    /** Filters present and later connections of one host to the client port of a node. Its other ports stay open. */
+    default void filterClientPort(NetworkPath path, PortFilter filter) {
+        throw new UnsupportedOperationException("this network cannot filter single ports");
+    }
+
     /** Breaks the connections between two hosts; both ends notice it. */
     default void reset(NetworkPath path) {
         throw new UnsupportedOperationException("this network cannot break connections");

@@ -28,6 +28,9 @@ final class Proxy implements AutoCloseable {
     interface Protocol {
         Connection connection(NetworkPath path, Socket client, Socket server);
 
+        /** Is called when {@link Proxy#on} returns a connection, before it forwards data. */
+        default void opened(Connection connection) {}
+
         /** {@return the port on this machine to which connections on a path lead instead of the node} */
         default Optional<Integer> wrongPort(NetworkPath path) {
             return Optional.empty();
@@ -97,6 +100,7 @@ final class Proxy implements AutoCloseable {
             back.pass(0);
             Connection connection = protocol.connection(path, client, server);
             connections.add(connection);
+            protocol.opened(connection);
             connection.forward(there, back);
         } catch (IOException e) {
             return; // the node does not listen: the connection of the client ends

@@ -24,6 +24,7 @@ public final class ProxyNetwork implements Network {
     private final Map<String, List<Proxy>> proxies = new ConcurrentHashMap<>();
 
     private final Map<NetworkPath, NodeAddress> crossed = new ConcurrentHashMap<>();
+    private final Map<NetworkPath, PortFilter> filters = new ConcurrentHashMap<>();
     private volatile Optional<RequestCopies> copies = Optional.empty();
 
     /** Has no hosts yet. This JVM counts as the host {@code harness}. */
@@ -36,7 +37,7 @@ public final class ProxyNetwork implements Network {
         NodeAddress listens = NodeAddress.of(node, "127.0.0.1", Ports.free(), Ports.free(), door -> Ports.free());
         NodeAddress reached = NodeAddress.of(node, "127.0.0.1", Ports.free(), Ports.free(), door -> Ports.free());
         List<Proxy> all = new ArrayList<>();
-        all.add(proxy(node, reached.clientPort(), listens.clientPort(), Connection::new));
+        all.add(proxy(node, reached.clientPort(), listens.clientPort(), new ClientProtocol()));
         all.add(proxy(node, reached.raftPort(), listens.raftPort(), new RaftProtocol()));
         reached.doorPorts()
                 .forEach((door, port) -> all.add(proxy(
@@ -46,6 +47,18 @@ public final class ProxyNetwork implements Network {
             before.forEach(Proxy::close);
         }
         return new Site(host(node), listens, reached);
+    }
+
+    private final class ClientProtocol implements Proxy.Protocol {
+        @Override
+        public Connection connection(NetworkPath path, Socket client, Socket server) {
+            return new Connection(path, client, server);
+        }
+
+        @Override
+        public void opened(Connection connection) {
+            filter(connection, filters.getOrDefault(connection.path(), PortFilter.ACCEPT));
+        }
     }
 
     private final class RaftProtocol implements Proxy.Protocol {
@@ -97,6 +110,32 @@ public final class ProxyNetwork implements Network {
     }
 
     @Override
+    public void filterClientPort(NetworkPath path, PortFilter filter) {
+        PortFilter before = filters.put(path, filter);
+        // The first proxy of a node is that of its client port.
+        for (Connection connection :
+                Objects.requireNonNull(proxies.get(path.to())).getFirst().on(path)) {
+            if (before == PortFilter.DROP) {
+                connection.reset(); // it has lost data
+            } else {
+                filter(connection, filter);
+            }
+        }
+    }
+
+    private void filter(Connection connection, PortFilter filter) {
+        if (filter == PortFilter.ACCEPT) {
+            return;
+        }
+        gate(connection.path()).countDisturbance();
+        if (filter == PortFilter.DROP) {
+            boolean unused = connection.silence();
+        } else {
+            connection.reset();
+        }
+    }
+
+    @Override
     public void reset(NetworkPath path) {
         connections(path).peek(it -> gate(path).countDisturbance()).forEach(Connection::reset);
     }
@@ -123,6 +162,7 @@ public final class ProxyNetwork implements Network {
     @Override
     public void clear() {
         crossed.keySet().forEach(path -> cross(path, Optional.empty()));
+        filters.keySet().forEach(path -> filterClientPort(path, PortFilter.ACCEPT));
         gates.values().forEach(gate -> {
             gate.set(PathConditions.CLEAR);
             gate.set(ReplyFaults.NONE);

@@ -1,6 +1,7 @@
 package io.holdfast.jepsen.process;
 
 import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -55,6 +56,20 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
                         "-XX:ReservedCodeCacheSize=128m"),
                 classPath);
         return Runtime.version().feature() >= 25 ? java.with("-XX:+UseCompactObjectHeaders") : java;
+    }
+
+    /**
+     * {@return the same with the jars of the command {@code holdfast} in another checkout}
+     *
+     * @throws IllegalArgumentException if that checkout is not built
+     */
+    public JavaCommand ofCheckout(Path checkout) {
+        Path jars = checkout.toAbsolutePath().resolve("cli/target/holdfast/lib");
+        if (!Files.isDirectory(jars)) {
+            throw new IllegalArgumentException(checkout + " is not a built checkout of Holdfast: " + jars
+                    + " does not exist. Run ./holdfast --version there");
+        }
+        return new JavaCommand(java, jvmArguments, jars + File.separator + "*");
     }
 
     /** {@return the same with a class archive; if the archive does not fit, the JVM only starts more slowly} */

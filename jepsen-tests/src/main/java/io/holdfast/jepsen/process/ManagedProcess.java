@@ -39,6 +39,11 @@ public class ManagedProcess implements AutoCloseable {
 
     /** Starts a process that appends its output to a log. */
     final void start(List<String> command, Path folder, Path log) {
+        start(command, folder, ProcessBuilder.Redirect.appendTo(log.toFile()));
+    }
+
+    /** Starts a process, and returns it. */
+    final Process start(List<String> command, Path folder, ProcessBuilder.Redirect output) {
         if (isAlive()) {
             throw new IllegalStateException(name() + " is running already");
         }
@@ -47,13 +52,14 @@ public class ManagedProcess implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(host.inside().apply(command))
                 .directory(folder.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+                .redirectOutput(output);
         try {
             Process started = builder.start();
             Reaper.add(started);
             host.started().accept(started.pid());
             process = Optional.of(started);
             isPaused = false;
+            return started;
         } catch (IOException e) {
             throw new UncheckedIOException("cannot start " + name(), e);
         }
@@ -86,7 +92,8 @@ public class ManagedProcess implements AutoCloseable {
 
     /** Sends SIGKILL. */
     public final void kill() {
-        process().destroyForcibly();
+        // Process.destroyForcibly() would also close the pipe of a log, whose last lines were not read yet.
+        process().toHandle().destroyForcibly();
         int unused = awaitExit(SIGNAL_TIMEOUT);
     }
 
@@ -97,7 +104,7 @@ public class ManagedProcess implements AutoCloseable {
      * @return its exit code
      */
     public final int terminate(Duration timeout) {
-        process().destroy();
+        process().toHandle().destroy();
         return awaitExit(timeout);
     }
 

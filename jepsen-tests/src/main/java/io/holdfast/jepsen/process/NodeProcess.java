@@ -25,18 +25,32 @@ public final class NodeProcess extends ManagedProcess {
     public static final String OLD_VERSION = "upgrade:\n  max-feature-level: 1\n";
 
     private final Site site;
-    private final Optional<String> httpAddress;
+    private final Extras extras;
     private final Path folder;
     private final List<String> command;
     private final WireConnection wire;
 
-    NodeProcess(Site site, Optional<String> httpAddress, Path folder, List<String> command) {
+    /**
+     * What a node has only if the settings of its cluster ask for it.
+     *
+     * @param httpAddress host:port of the HTTP API
+     * @param metricsAddress host:port for metrics and health
+     * @param authority has signed its certificate
+     * @param logPipe carries its output
+     */
+    record Extras(
+            Optional<String> httpAddress,
+            Optional<String> metricsAddress,
+            Optional<Path> authority,
+            Optional<LogPipe> logPipe) {}
+
+    NodeProcess(Site site, Extras extras, Path folder, List<String> command) {
         super(site.host());
         this.site = site;
-        this.httpAddress = httpAddress;
+        this.extras = extras;
         this.folder = folder;
         this.command = List.copyOf(command);
-        this.wire = new WireConnection(site.listens().endpoint());
+        this.wire = connect();
     }
 
     /** {@return the name of the node} */
@@ -56,7 +70,25 @@ public final class NodeProcess extends ManagedProcess {
 
     /** {@return host:port of its HTTP API, which it has only {@link RealCluster#WITH_HTTP_PORT}} */
     public String httpAddress() {
-        return httpAddress.orElseThrow(() -> new IllegalStateException(id() + " has no HTTP port"));
+        return extras.httpAddress().orElseThrow(() -> new IllegalStateException(id() + " has no HTTP port"));
+    }
+
+    /** {@return host:port of its health pages, which it has only {@link RealCluster#WITH_METRICS_PORT}} */
+    public String metricsAddress() {
+        return extras.metricsAddress().orElseThrow(() -> new IllegalStateException(id() + " has no port for metrics"));
+    }
+
+    /** {@return the pipe for its output, which it has only {@link RealCluster#WITH_LOG_PIPE}} */
+    public LogPipe logPipe() {
+        return extras.logPipe().orElseThrow(() -> new IllegalStateException(id() + " logs to a file"));
+    }
+
+    /** {@return a new connection like {@link #wire()}, which the caller must close} */
+    public WireConnection connect() {
+        String endpoint = listens().endpoint();
+        return extras.authority()
+                .map(authority -> WireConnection.withTls(endpoint, authority))
+                .orElseGet(() -> new WireConnection(endpoint));
     }
 
     /** {@return a connection to it that no network fault disturbs} */
@@ -91,7 +123,11 @@ public final class NodeProcess extends ManagedProcess {
 
     /** Starts a process with additional options. */
     public void startWith(String... options) {
-        start(Stream.concat(command.stream(), Stream.of(options)).toList(), folder, log());
+        List<String> line = Stream.concat(command.stream(), Stream.of(options)).toList();
+        extras.logPipe()
+                .ifPresentOrElse(
+                        pipe -> pipe.copy(start(line, folder, ProcessBuilder.Redirect.PIPE), log()),
+                        () -> start(line, folder, log()));
     }
 
     /** {@return whether it is configured as the {@link #OLD_VERSION}} */
@@ -151,6 +187,11 @@ public final class NodeProcess extends ManagedProcess {
         return crash().orElseThrow();
     }
 
+    /** Forgets that its last process has ended by itself, because that was expected. */
+    void acceptEnd() {
+        int unused = awaitExit(Duration.ZERO);
+    }
+
     /** {@return its status; empty if it does not run or does not answer} */
     public Optional<GetNodeStatusResponse> status() {
         return isRunning() ? wire.status() : Optional.empty();
@@ -194,6 +235,7 @@ public final class NodeProcess extends ManagedProcess {
     @Override
     public void close() {
         wire.close();
+        extras.logPipe().ifPresent(LogPipe::resume);
         super.close();
     }
 }

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -39,12 +40,22 @@ public final class RealCluster implements AutoCloseable {
     /** In the settings, makes each node listen on {@link NodeProcess#httpAddress()}. */
     public static final String WITH_HTTP_PORT = "# with an HTTP port\n";
 
+    /** In the settings, makes each node listen on {@link NodeProcess#metricsAddress()}. */
+    public static final String WITH_METRICS_PORT = "# with a port for metrics\n";
+
+    /** In the settings, makes each node write its output to a {@link NodeProcess#logPipe()}. */
+    public static final String WITH_LOG_PIPE = "# with a pipe for the log\n";
+
+    /** The main class of the command {@code holdfast}. */
+    public static final String MAIN = "io.holdfast.cli.Main";
+
+    private static final String WITH_TLS = "# with TLS\n";
+
     /** A JVM starts slowly if others use the same processors. */
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
     private static final Duration POLL = Duration.ofMillis(20);
     private static final int MAX_STARTS = 5;
-    private static final String MAIN = "io.holdfast.cli.Main";
 
     private final Path folder;
     private final JavaCommand java;
@@ -52,8 +63,11 @@ public final class RealCluster implements AutoCloseable {
     private final Network network;
     private final List<NodeProcess> nodes = new CopyOnWriteArrayList<>();
 
-    /** Names are not used again: a removed node must not seem to have returned. */
+    /** A new node gets a new name, so that no removed node seems to have returned. */
     private int lastNumber;
+
+    /** Closed with this cluster at the latest. */
+    private final List<RealCluster> twins = new ArrayList<>();
 
     private boolean keepFolder;
 
@@ -140,20 +154,45 @@ public final class RealCluster implements AutoCloseable {
                 .keySet()
                 .forEach(door ->
                         config.append("  " + door + ": " + site.listens().doorAddress(door) + "\n"));
-        Optional<String> http = nodeSettings.contains(WITH_HTTP_PORT)
-                ? Optional.of(site.listens().host() + ":" + Ports.free())
-                : Optional.empty();
+        Optional<String> http = freeAddress(site, nodeSettings.contains(WITH_HTTP_PORT));
         http.ifPresent(address -> config.append("  http: " + address + "\n"));
+        Optional<String> metrics = freeAddress(site, nodeSettings.contains(WITH_METRICS_PORT));
+        metrics.ifPresent(address -> config.append("  metrics: " + address + "\n"));
         if (!site.listens().host().equals("127.0.0.1")) {
             config.append("tls:\n  raft: insecure\n"); // only this machine reaches its network namespaces
         }
         try {
             Files.createDirectories(home);
+            if (authority().isPresent()) {
+                config.append(new NodeCertificateFiles(folder)
+                        .issue(site.listens().id(), site.listens().host()));
+            }
             Files.writeString(file, config + nodeSettings);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write " + file, e);
         }
-        return new NodeProcess(site, http, home, java.running(MAIN, "server", "--config", file.toString()));
+        Optional<LogPipe> pipe = nodeSettings.contains(WITH_LOG_PIPE) ? Optional.of(new LogPipe()) : Optional.empty();
+        return new NodeProcess(
+                site,
+                new NodeProcess.Extras(http, metrics, authority(), pipe),
+                home,
+                java.running(MAIN, "server", "--config", file.toString()));
+    }
+
+    private static Optional<String> freeAddress(Site site, boolean isWanted) {
+        return isWanted ? Optional.of(site.listens().host() + ":" + Ports.free()) : Optional.empty();
+    }
+
+    /** {@return the authority that has signed the certificates of the nodes, if they use TLS} */
+    public Optional<Path> authority() {
+        return settings.contains(WITH_TLS)
+                ? Optional.of(new NodeCertificateFiles(folder).authority())
+                : Optional.empty();
+    }
+
+    /** Gives a node with TLS a certificate that expires at a time within a year. It reads the file by itself. */
+    public void renewCertificate(NodeProcess node, Instant end) {
+        new NodeCertificateFiles(folder).renew(node.id(), end);
     }
 
     /**
@@ -174,7 +213,33 @@ public final class RealCluster implements AutoCloseable {
 
     /** {@return another running cluster with the same name and node ids, which the caller must close} */
     public RealCluster startTwin() {
-        return start(folder.resolveSibling("twin-" + System.nanoTime()), nodes.size(), java, settings);
+        return startTwin(settings);
+    }
+
+    /** {@return the same with TLS at all ports} */
+    public RealCluster startTwinWithTls() {
+        return startTwin(settings + WITH_TLS);
+    }
+
+    private RealCluster startTwin(String twinSettings) {
+        RealCluster twin = start(folder.resolveSibling("twin-" + System.nanoTime()), nodes.size(), java, twinSettings);
+        twins.add(twin);
+        return twin;
+    }
+
+    /** Takes a node that has ended after its removal out of {@link #nodes()}, until {@link #startAgain}. */
+    public void setAside(NodeProcess node) {
+        nodes.remove(node);
+        node.acceptEnd();
+    }
+
+    /** Starts a node that was set aside with an empty disk, and returns it. It waits until it is added as a member. */
+    public NodeProcess startAgain(NodeProcess node) {
+        node.wipe();
+        node.start();
+        nodes.add(node);
+        nodes.sort(Comparator.comparing(NodeProcess::id));
+        return node;
     }
 
     /** Stops a node that is no longer a member, and forgets it. */
@@ -366,6 +431,7 @@ public final class RealCluster implements AutoCloseable {
     /** Kills all nodes. */
     @Override
     public void close() {
+        twins.forEach(RealCluster::close);
         nodes.forEach(NodeProcess::close);
         if (!keepFolder) {
             delete(folder);

@@ -5,6 +5,7 @@ import io.holdfast.jepsen.evidence.Evidence;
 import io.holdfast.jepsen.evidence.EvidenceFolder;
 import io.holdfast.jepsen.evidence.FinalState;
 import io.holdfast.jepsen.evidence.Served;
+import io.holdfast.jepsen.health.HealthWatch;
 import io.holdfast.jepsen.history.Recorder;
 import io.holdfast.jepsen.history.RunHistory;
 import io.holdfast.jepsen.load.ClientCaller;
@@ -24,6 +25,7 @@ import io.holdfast.jepsen.network.NetworkHost;
 import io.holdfast.jepsen.process.BadDisk;
 import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.process.PowerSupply;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.process.SmallDisk;
 import io.holdfast.jepsen.spec.TraceCheck;
@@ -62,6 +64,7 @@ public final class FaultRun {
     private final RunSpec spec;
     private final Path folder;
     private final JavaCommand java;
+    private final JavaCommand clientJava;
     private final Progress progress;
 
     /** Is told about the progress of a run. */
@@ -82,6 +85,17 @@ public final class FaultRun {
      * @param progress is told about the progress
      */
     public FaultRun(RunSpec spec, Path folder, JavaCommand java, Progress progress) {
+        this(spec, folder, java, java, progress);
+    }
+
+    /**
+     * Does the same for nodes of another version.
+     *
+     * @param java how nodes and {@code holdfast doctor} are started
+     * @param clientJava how the processes with clients are started
+     */
+    public FaultRun(RunSpec spec, Path folder, JavaCommand java, JavaCommand clientJava, Progress progress) {
+        this.clientJava = clientJava;
         this.spec = spec;
         this.folder = folder.toAbsolutePath();
         this.java = java;
@@ -115,9 +129,13 @@ public final class FaultRun {
             if (spec.nemeses().contains(Nemeses.FULL_DISK)) {
                 disk.mount();
             }
-            boolean hasDiskFaults = spec.nemeses().stream().anyMatch(name -> name.startsWith(Nemeses.DISK));
-            return run(network, hasDiskFaults ? BadDisk.in(java, folder) : java);
+            JavaCommand withDisk = hasNemesis(Nemeses.DISK) ? BadDisk.in(java, folder) : java;
+            return run(network, hasNemesis(Nemeses.POWER) ? PowerSupply.in(withDisk, folder) : withDisk);
         }
+    }
+
+    private boolean hasNemesis(String prefix) {
+        return spec.nemeses().stream().anyMatch(name -> name.startsWith(prefix));
     }
 
     private Evidence run(Network network, JavaCommand nodeJava) throws IOException, InterruptedException {
@@ -163,7 +181,9 @@ public final class FaultRun {
         LongHolds holds =
                 new LongHolds(operator, recorder, spec.workloads().getFirst().prefix());
         try (EventLog events = new EventLog(operator, evidence.events(Evidence.OBSERVER));
-                StateWatch states = new StateWatch(cluster)) {
+                StateWatch states = new StateWatch(cluster);
+                HealthWatch health = new HealthWatch(java, network.host("doctor"), origin)) {
+            health.watch(cluster, "");
             events.watch(Workload.LOCKS);
             RunHistory history;
             List<InjectedFault> faults;
@@ -171,7 +191,7 @@ public final class FaultRun {
             try (ClientLoad clients = new ClientLoad(
                             spec,
                             folder,
-                            java,
+                            clientJava,
                             hosts,
                             endpoints(cluster),
                             cluster.doorAddresses(),
@@ -181,8 +201,8 @@ public final class FaultRun {
                 clients.awaitCalls();
                 progress.started();
                 long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(spec.seconds());
-                FaultTargets targets =
-                        new FaultTargets(cluster, network, clients.processes(), operator, probe, holds, late::add);
+                FaultTargets targets = new FaultTargets(
+                        cluster, network, clients.processes(), operator, probe, holds, health, late::add);
                 faults = new FaultSchedule(targets, origin, progress::fault).run(plan);
                 TimeUnit.NANOSECONDS.sleep(end - System.nanoTime());
                 network.clear();
@@ -193,8 +213,10 @@ public final class FaultRun {
                         .map(it -> new Served(it.getKey() - origin, it.getValue() - origin))
                         .toList();
             }
+            health.stopAsking();
             FinalState after = FinalCheck.run(cluster, operator, states, Workload.LOCKS, late);
-            return new Evidence(history, Map.of(), faults, served, after);
+            health.diagnoseHealthy(cluster);
+            return new Evidence(history, Map.of(), faults, served, after, health.record());
         }
     }
 
@@ -205,7 +227,13 @@ public final class FaultRun {
                 : "raft:\n  election-timeout-min: " + timeout + "ms\n  election-timeout-max: " + timeout * 3 / 2
                         + "ms\n";
         String http = spec.nemeses().contains(Nemeses.NEIGHBOUR) ? RealCluster.WITH_HTTP_PORT : "";
-        return SETTINGS + elections + http + (spec.nemeses().contains(Nemeses.UPGRADE) ? NodeProcess.OLD_VERSION : "");
+        String pipe = spec.nemeses().contains(Nemeses.UNREAD_LOG) ? RealCluster.WITH_LOG_PIPE : "";
+        return SETTINGS
+                + elections
+                + RealCluster.WITH_METRICS_PORT
+                + http
+                + pipe
+                + (spec.nemeses().contains(Nemeses.UPGRADE) ? NodeProcess.OLD_VERSION : "");
     }
 
     private static List<String> endpoints(RealCluster cluster) {

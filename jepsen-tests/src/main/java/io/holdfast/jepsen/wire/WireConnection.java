@@ -1,9 +1,12 @@
 package io.holdfast.jepsen.wire;
 
 import com.google.protobuf.ByteString;
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusRuntimeException;
+import io.grpc.TlsChannelCredentials;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ClusterServiceGrpc.ClusterServiceBlockingStub;
 import io.holdfast.v1.GetNodeStatusRequest;
@@ -13,7 +16,10 @@ import io.holdfast.v1.LockServiceGrpc.LockServiceBlockingStub;
 import io.holdfast.v1.RequestTag;
 import io.holdfast.v1.SessionServiceGrpc;
 import io.holdfast.v1.SessionServiceGrpc.SessionServiceBlockingStub;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
@@ -41,8 +47,25 @@ public final class WireConnection implements AutoCloseable {
      * @param token the access token
      */
     public WireConnection(String endpoint, Optional<String> token) {
-        channel = ManagedChannelBuilder.forTarget("dns:///" + endpoint)
-                .usePlaintext()
+        this(endpoint, token, InsecureChannelCredentials.create());
+    }
+
+    /** {@return a connection with TLS to a node whose certificate an authority has signed} */
+    public static WireConnection withTls(String endpoint, Path authority) {
+        try {
+            return new WireConnection(
+                    endpoint,
+                    Optional.of(HarnessToken.VALUE),
+                    TlsChannelCredentials.newBuilder()
+                            .trustManager(authority.toFile())
+                            .build());
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read " + authority, e);
+        }
+    }
+
+    private WireConnection(String endpoint, Optional<String> token, ChannelCredentials credentials) {
+        channel = Grpc.newChannelBuilder("dns:///" + endpoint, credentials)
                 .disableRetry()
                 .intercept(token.map(HarnessToken::sending).stream().toList())
                 .build();
@@ -66,6 +89,11 @@ public final class WireConnection implements AutoCloseable {
     /** {@return the status of the node; empty if it does not answer} */
     public Optional<GetNodeStatusResponse> status() {
         return status(false, STATUS_TIMEOUT);
+    }
+
+    /** {@return the same with another timeout} */
+    public Optional<GetNodeStatusResponse> statusWithin(Duration timeout) {
+        return status(false, timeout);
     }
 
     /** {@return the status of the node with the digest of its state; empty if it does not answer} */

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Short runs of {@code holdfast-faults}. The folder of a run is kept if it breaks a rule. */
 @Tag("faults")
@@ -36,7 +37,7 @@ class FaultRunIT {
     })
     void every_rule_is_kept_and_every_fault_takes_effect(Workload workload, String nemeses)
             throws IOException, InterruptedException {
-        run(workload, nemeses);
+        run(workload, nemeses, SECONDS);
     }
 
     /** Each of these faults also has a short test outside the harness, which the comments name. */
@@ -58,19 +59,30 @@ class FaultRunIT {
         // leader, until the lease is over.
         "FENCED, silent-nodes",
         "FENCED, silent-clients",
-        "SEMAPHORE, idle-connections"
+        "SEMAPHORE, idle-connections",
+        // PowerFailureIT
+        "LOCK, power-one power-all",
+        "LOCK, power-early"
     })
     void every_rule_is_kept_under_rarer_faults(Workload workload, String nemeses)
             throws IOException, InterruptedException {
-        run(workload, nemeses);
+        run(workload, nemeses, SECONDS);
     }
 
-    private static void run(Workload workload, String nemeses) throws IOException, InterruptedException {
+    /** A node has 15 s to notice these faults, so a shorter run would test nothing. */
+    @ParameterizedTest
+    @Tag("nightly")
+    @ValueSource(strings = {"resize", "blocked-client-port", "expired-certificate", "unread-log"})
+    void a_ready_node_serves(String nemesis) throws IOException, InterruptedException {
+        run(Workload.LOCK, nemesis, 30);
+    }
+
+    private static void run(Workload workload, String nemeses, int seconds) throws IOException, InterruptedException {
         long seed = Long.getLong("holdfast.seed", System.nanoTime());
         System.out.println("faults: -Dholdfast.seed=" + seed);
         long electionTimeout = Long.getLong("holdfast.election-timeout", 0);
         RunSpec spec = new RunSpec(
-                List.of(workload), List.of(nemeses.split(" ", -1)), SECONDS, seed, 3, 12, 3, electionTimeout);
+                List.of(workload), List.of(nemeses.split(" ", -1)), seconds, seed, 3, 12, 3, electionTimeout);
         Path folder = Path.of("target", "clusters", "run-" + spec.title() + "-" + System.currentTimeMillis());
         JavaCommand java = ClassArchive.quickJava();
         // The other workloads do the same in Raft.

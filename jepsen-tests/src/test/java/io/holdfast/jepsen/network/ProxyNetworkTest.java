@@ -131,6 +131,31 @@ class ProxyNetworkTest {
         });
     }
 
+    @Test
+    void a_filter_drops_present_and_new_connections_to_the_client_port_until_it_is_removed() throws IOException {
+        network.filterClientPort(THERE, PortFilter.DROP);
+        assertSilent(5);
+        client.close();
+        client = opened();
+        assertSilent(6);
+        await().until(() -> network.disturbed(THERE) == 2);
+
+        network.clear();
+
+        assertThatThrownBy(this::heard).isInstanceOf(SocketException.class);
+        client = opened();
+        assertThat(echo(7)).isEqualTo(7);
+    }
+
+    @Test
+    void a_filter_rejects_present_and_new_connections_to_the_client_port() throws IOException {
+        network.filterClientPort(THERE, PortFilter.REJECT);
+
+        assertThatThrownBy(this::heard).isInstanceOf(SocketException.class);
+        client = opened();
+        assertThatThrownBy(this::heard).isInstanceOf(SocketException.class);
+    }
+
     private Socket opened() throws IOException {
         Socket socket =
                 new Socket(InetAddress.getLoopbackAddress(), site.reached().clientPort());

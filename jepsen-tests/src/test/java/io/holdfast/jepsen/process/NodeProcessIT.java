@@ -134,7 +134,7 @@ class NodeProcessIT {
     private NodeProcess node(String script, int clientPort) {
         return new NodeProcess(
                 Site.plain(new NodeAddress("n1", "127.0.0.1", clientPort, 2, Map.of())),
-                Optional.empty(),
+                new NodeProcess.Extras(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty()),
                 folder,
                 List.of("sh", "-c", script));
     }

@@ -1,0 +1,58 @@
+package io.holdfast.jepsen.process;
+
+import io.holdfast.server.tls.CertificateAuthority;
+import io.holdfast.server.tls.CertificateRenewal;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * The authority of a cluster with TLS, and the certificates of its nodes.
+ *
+ * @param folder the folder of the cluster
+ */
+record NodeCertificateFiles(Path folder) {
+    /** The product renews a certificate for this time. */
+    private static final Duration VALIDITY = Duration.ofDays(365);
+
+    Path authority() {
+        return folder.resolve("ca.pem");
+    }
+
+    private Path authorityKey() {
+        return folder.resolve("ca.key");
+    }
+
+    /** Makes the certificate of a node, and returns the lines for its configuration. */
+    String issue(String node, String host) throws IOException {
+        Path certificate = folder.resolve(node + ".pem");
+        Path key = folder.resolve(node + ".key");
+        try (CertificateAuthority signer = Files.exists(authority())
+                ? CertificateAuthority.open(authority(), authorityKey())
+                : CertificateAuthority.create(authority(), authorityKey())) {
+            signer.issue(node, List.of(host), certificate, key);
+        }
+        return "tls:\n  certificate: " + certificate + "\n  key: " + key + "\n  ca: " + authority()
+                + "\n  raft: required\n";
+    }
+
+    /** Replaces the certificate of a node by one that expires at a time within a year. */
+    void renew(String node, Instant end) {
+        Path certificate = folder.resolve(node + ".pem");
+        try {
+            String text = new CertificateRenewal(authority(), authorityKey())
+                    .renew(certificate, end.minus(VALIDITY))
+                    .orElseThrow()
+                    .text();
+            Path draft = Files.writeString(folder.resolve(node + ".new"), text);
+            Files.move(draft, certificate, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot renew " + certificate, e);
+        }
+    }
+}
