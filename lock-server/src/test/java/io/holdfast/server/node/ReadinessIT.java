@@ -9,6 +9,7 @@ import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
+import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigText;
 import io.holdfast.server.config.HostPort;
@@ -102,6 +103,7 @@ class ReadinessIT {
 
         for (Member member : members) {
             assertThat(acquire(member, "shop")).isTrue();
+            assertThat(acquire(member, "node")).isTrue();
             assertThatThrownBy(() -> acquire(member, "web")).isInstanceOf(StatusRuntimeException.class);
         }
     }
@@ -168,14 +170,17 @@ class ReadinessIT {
                         .allSatisfy(it -> assertThat(get(it.metrics, "/health")).startsWith("200")));
     }
 
-    private boolean acquire(Member member, String certificate) throws IOException {
+    private boolean acquire(Member member, String certificate) throws Exception {
+        // Unlike the default, this one shows its certificate also if the port names another authority.
+        AdvancedTlsX509KeyManager key = new AdvancedTlsX509KeyManager();
+        key.updateIdentityCredentials(
+                root.resolve(certificate + ".pem").toFile(),
+                root.resolve(certificate + ".key").toFile());
         ManagedChannel channel = Grpc.newChannelBuilder(
                         member.config.client().toString(),
                         TlsChannelCredentials.newBuilder()
                                 .trustManager(root.resolve("ca.pem").toFile())
-                                .keyManager(
-                                        root.resolve(certificate + ".pem").toFile(),
-                                        root.resolve(certificate + ".key").toFile())
+                                .keyManager(key)
                                 .build())
                 .build();
         try {
