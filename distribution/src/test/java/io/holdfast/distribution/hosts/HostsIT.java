@@ -78,13 +78,13 @@ class HostsIT {
         long start = System.nanoTime();
         installed = TestBed.empty(installation, DEBIAN);
         try (TestBed first = installed) {
-            install(first, builtPackage());
+            install(first, builtPackage(), false);
         }
         System.out.println("The installation took "
                 + Duration.ofNanos(System.nanoTime() - start).toSeconds() + " s");
     }
 
-    private static void install(TestBed bed, Path debianPackage) throws IOException {
+    private static void install(TestBed bed, Path debianPackage, boolean isReleased) throws IOException {
         bed.boot(1, 2, 3);
         admitNodes(bed, NODE_ADDRESSES);
         bed.admin().receive(debianPackage, "holdfast_first_amd64.deb");
@@ -92,7 +92,9 @@ class HostsIT {
         follow(bed, Procedure.INSTALL);
         List<String> configure = Procedure.CONFIGURE.blocks(2);
         bed.type(configure.get(0));
-        if (bed.attempt("test -e configure.sh").exitCode() != 0) { // the last release does not have it
+        if (isReleased) {
+            // The package of the last release has neither this script nor the folder of the service.
+            bed.hosts().forEach(host -> host.run("sudo install -d -m 700 -o holdfast -g holdfast /var/lib/holdfast"));
             bed.admin().receive(Path.of("../config/three-hosts/configure.sh"), "configure.sh");
         }
         bed.type(configure.get(1));
@@ -378,7 +380,7 @@ class HostsIT {
     @Test
     void upgrade() throws Exception {
         bed = TestBed.empty(folder, DEBIAN);
-        install(bed, releasedPackage());
+        install(bed, releasedPackage(), true);
         takeLock();
         String released = bed.type("holdfast --version");
         bed.type("rm holdfast_*.deb");
