@@ -18,12 +18,15 @@ jobs:
         parts:
           - models control jdk-21 kazoo jetcd curator many-clients simulation
           - mutants neighbours planted
+          - hosts kubernetes
           - tests
           - seeds
           - matrix
           - long-run
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the tests of upgrades build the last release
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
