@@ -261,7 +261,7 @@ final class KubernetesIT {
 
         // The same values again, when one volume is empty.
         run(steps.get(0));
-        run("kubectl delete pvc data-holdfast-1 -n holdfast");
+        run("rm -r '" + cluster().volume("data-holdfast-1") + "/data'");
         run("helm upgrade holdfast config/helm/holdfast -n holdfast -f restore.yaml");
         requireRefusals("an earlier restore has used");
         run("helm upgrade holdfast config/helm/holdfast -n holdfast -f values.yaml");

@@ -55,9 +55,11 @@ final class ExpiryOption {
 
     static Optional<String> warning(String typed) {
         Matcher minutes = CAPITAL_M.matcher(InvisibleCharacters.strip(typed).strip());
-        return minutes.matches()
-                ? Optional.of("in --expires, %1$sM means minutes; for months, write %1$smo".formatted(minutes.group(1)))
-                : Optional.empty();
+        if (!minutes.matches()) {
+            return Optional.empty();
+        }
+        String number = minutes.group(1);
+        return Optional.of("in --expires, " + number + "M means minutes; for months, write " + number + "mo");
     }
 
     static Instant parse(String typed, ZonedDateTime now) {
