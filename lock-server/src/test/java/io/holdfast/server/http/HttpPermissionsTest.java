@@ -132,8 +132,11 @@ class HttpPermissionsTest {
 
     @Test
     void the_connection_that_reads_the_metrics_is_listed_with_its_principal() throws Exception {
-        assertThat(status(get("/metrics"), Optional.of(new PermissionCases.Row(Permission.READ, false).token())))
-                .isEqualTo(200);
+        String token = new PermissionCases.Row(Permission.READ, false).token();
+        HttpRequest request =
+                get("/metrics").header("Authorization", "Bearer " + token).build();
+        // The connection stays open only if the whole body is read.
+        assertThat(client.send(request, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
 
         assertThat(access.limits().registry().clients().map(it -> it.listed().origin()))
                 .filteredOn(it -> it.protocol().equals("http"))
