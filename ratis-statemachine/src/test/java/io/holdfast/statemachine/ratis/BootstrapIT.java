@@ -50,6 +50,13 @@ class BootstrapIT {
     }
 
     @Test
+    void a_data_folder_with_a_comma_in_its_path_is_refused() {
+        try (Replicas replicas = Replicas.of(folder.resolve("a,b"), 1)) {
+            assertThatThrownBy(() -> replicas.start("n1")).hasMessageContaining("must not contain a comma");
+        }
+    }
+
+    @Test
     void a_member_that_lost_its_disk_rejoins_by_itself_with_the_same_state() throws IOException {
         Replicas replicas = of(3);
         replicas.startAll();

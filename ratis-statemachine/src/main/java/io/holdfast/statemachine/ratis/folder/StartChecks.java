@@ -37,6 +37,10 @@ public final class StartChecks {
 
     private static void checkFolder(RaftNodeConfig config) throws IOException {
         Path storage = RaftSettings.storage(config);
+        if (storage.toAbsolutePath().toString().contains(",")) { // Ratis reads its setting as a list of folders
+            throw new IOException("Data folder " + config.folder().toAbsolutePath()
+                    + " cannot be used: its path must not contain a comma; choose another folder");
+        }
         Path own = GroupFolder.of(config).root();
         Optional<Path> other;
         try {
