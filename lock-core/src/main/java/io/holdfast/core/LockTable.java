@@ -359,15 +359,20 @@ public final class LockTable {
      * @return the time in ns; 0 if there is no such waiter among the oldest 10,000
      */
     public long longestWaitNanos(String keyspace) {
-        HostedKeyspace host = state.keyspaces.get(keyspace);
         return state.waiters.of(keyspace).stream()
                 .limit(MAX_EXAMINED_WAITERS)
-                .filter(waiter -> host != null && waiter.lease instanceof LeaseState.OfKey key
-                        ? !host.isCandidate(waiter.firstName(), key.owner())
-                        : waiter.termsOf(waiter.firstName()).value().isEmpty())
+                .filter(waiter -> !isCandidate(waiter))
                 .findFirst()
                 .map(waiter -> Math.max(0, viewNanos() - waiter.queuedAtNanos))
                 .orElse(0L);
+    }
+
+    private boolean isCandidate(QueuedWaiter waiter) {
+        HostedKeyspace host = state.keyspaces.get(waiter.lease.keyspace());
+        if (host != null && waiter.lease instanceof LeaseState.OfKey key) {
+            return host.isCandidate(waiter.firstName(), key.owner());
+        }
+        return !waiter.termsOf(waiter.firstName()).value().isEmpty();
     }
 
     /**
