@@ -161,12 +161,14 @@ final class BackupFiles {
                             BackupReader.verify(backup),
                             epoch.isEmpty() && node.members().size() > 1);
                 }
-                if (isReplacing) {
-                    BackupRestorer.moveOldDataAside(backup, node, epoch)
-                            .ifPresent(it -> Printer.note(
-                                    "holdfast: the old data is now in " + it + "; nothing of it was deleted"));
-                }
-                BackupRestorer.Restored restored = BackupRestorer.run(backup, node, epoch);
+                BackupRestorer.Restored restored = isReplacing
+                        ? BackupRestorer.replace(
+                                backup,
+                                node,
+                                epoch,
+                                it -> Printer.note(
+                                        "holdfast: the old data is now in " + it + "; nothing of it was deleted"))
+                        : BackupRestorer.run(backup, node, epoch);
                 return output.print(json(backup, node, restored), text(backup, node, restored));
             } catch (RestoreEpoch.BadEpochException e) {
                 String command = epoch.isPresent()

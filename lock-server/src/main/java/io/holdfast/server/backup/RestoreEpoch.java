@@ -82,6 +82,23 @@ public record RestoreEpoch(long seconds, long indexesAhead) {
         return new RestoreEpoch(epoch, hasEpoch ? index - backupIndex : Math.max(FIXED_DISTANCE, index - backupIndex));
     }
 
+    /**
+     * Checks that this restore cannot repeat the fencing tokens of an earlier one.
+     *
+     * @param earlierIndex the log index at which the earlier restore began
+     * @param backupIndex the log index of the backup that is restored now
+     * @param now the wall clock
+     * @throws BadEpochException if the earlier restore had this epoch or a later one
+     */
+    public void requireAfter(long earlierIndex, long backupIndex, Instant now) throws BadEpochException {
+        if (backupIndex + indexesAhead < earlierIndex + INDEXES_PER_SECOND) {
+            throw new BadEpochException(
+                    "the data of this node is from a restore with the epoch " + seconds
+                            + " or a later one, whose fencing tokens would be repeated: ",
+                    now);
+        }
+    }
+
     /** {@return when a restore with this epoch repeats tokens, and the remedy; empty if the epoch is recent} */
     public static Optional<String> warning(long epoch, Instant now) {
         Instant time = Instant.ofEpochSecond(epoch);

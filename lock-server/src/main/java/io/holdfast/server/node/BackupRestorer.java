@@ -13,6 +13,7 @@ import io.holdfast.statemachine.disk.DamagedDataException;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.ratis.folder.RaftSeed;
 import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import io.holdfast.statemachine.ratis.wire.PeerTls;
 import io.holdfast.statemachine.snapshot.BackupSeed;
 import io.holdfast.statemachine.snapshot.Checkpoint;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -60,21 +62,46 @@ public final class BackupRestorer {
     public record Restored(BackupManifest backup, long index, long epoch, String clusterId, BackupHolds longHolds) {}
 
     /**
-     * Renames the data folder of a stopped node, so that a backup can be restored in its place. Checks the backup and
-     * the epoch first, because nodes that are left without data would start a new cluster.
+     * Restores a backup in place of the data of a stopped node, which is renamed. If this fails, the node has its old
+     * data again, because a node without data could start a new cluster.
      *
      * @param backup the backup file
      * @param config the configuration of the node
-     * @param epoch as for {@link #run}
-     * @return the new name of the old folder; empty if there was no data
-     * @throws StartException if the node runs, or the folder is not that of this node
+     * @param epoch as for {@link #run}; it must be later than that of an earlier restore in the old data
+     * @param onReplaced receives the new name of the old folder, if there was any data
+     * @return the state from which the node will start
+     * @throws StartException if the node runs, the folder is not that of this node, or it cannot be written
      * @throws BadEpochException if the epoch is missing or cannot be used
      * @throws IOException if the backup is damaged or cannot be read
      */
-    public static Optional<Path> moveOldDataAside(Path backup, ServerConfig config, OptionalLong epoch)
+    public static Restored replace(Path backup, ServerConfig config, OptionalLong epoch, Consumer<Path> onReplaced)
             throws StartException, BadEpochException, IOException {
-        var unused = new BackupRestorer(backup, config, epoch).epoch(BackupReader.verify(backup));
-        return DataFolder.moveAside(config, Instant.now());
+        BackupManifest manifest = BackupReader.verify(backup);
+        RestoreEpoch chosen = new BackupRestorer(backup, config, epoch).epoch(manifest);
+        Optional<ClusterId> earlier = earlierRestore(config);
+        if (earlier.isPresent()) {
+            chosen.requireAfter(earlier.get().index(), manifest.facts().index(), Instant.now());
+        }
+        Optional<Path> aside = DataFolder.moveAside(config, Instant.now());
+        boolean isDone = false;
+        try {
+            Restored restored = run(backup, config, epoch);
+            isDone = true;
+            aside.ifPresent(onReplaced);
+            return restored;
+        } finally {
+            if (!isDone && aside.isPresent()) {
+                DataFolder.moveBack(config, aside.get());
+            }
+        }
+    }
+
+    private static Optional<ClusterId> earlierRestore(ServerConfig config) {
+        try {
+            return NodeIdentity.read(config.node(), config.data()).clusterId().filter(ClusterId::isRestored);
+        } catch (IOException e) {
+            return Optional.empty(); // damaged data must not prevent its replacement
+        }
     }
 
     /**

@@ -48,11 +48,11 @@ final class DataFolder implements AutoCloseable {
 
     private final FileChannel lockFile;
     private final FileLock lock;
-    private final Path folder;
+    private final ServerConfig config;
     private final Optional<FolderOwner> owner;
 
-    private DataFolder(Path folder, Optional<FolderOwner> owner, FileChannel lockFile, FileLock lock) {
-        this.folder = folder;
+    private DataFolder(ServerConfig config, Optional<FolderOwner> owner, FileChannel lockFile, FileLock lock) {
+        this.config = config;
         this.owner = owner;
         this.lockFile = lockFile;
         this.lock = lock;
@@ -201,6 +201,27 @@ final class DataFolder implements AutoCloseable {
         }
     }
 
+    /**
+     * Undoes {@link #moveAside}.
+     *
+     * @throws StartException if the new folder has data, or the old one cannot be renamed
+     */
+    static void moveBack(ServerConfig config, Path aside) throws StartException {
+        try {
+            if (hasContent(config.data())) {
+                throw new IOException("it is not empty");
+            }
+            Folders.delete(config.data());
+            Files.move(aside, config.data(), StandardCopyOption.ATOMIC_MOVE);
+            Folders.force(aside.resolveSibling(""));
+        } catch (IOException e) {
+            throw refused(
+                    config,
+                    "was not restored, and cannot get its old data back from " + aside + " (" + e.getMessage()
+                            + "). Do not start the node before a restore has succeeded");
+        }
+    }
+
     /** Locks the folder, also if it belongs to another node. */
     static DataFolder take(ServerConfig config) throws IOException, StartException {
         Optional<FolderOwner> owner = FolderOwner.otherThanRoot(config.data());
@@ -212,7 +233,7 @@ final class DataFolder implements AutoCloseable {
             channel.close();
             throw refused(config, "is in use by another process; two nodes must not share a folder");
         }
-        return new DataFolder(config.data(), owner, channel, lock);
+        return new DataFolder(config, owner, channel, lock);
     }
 
     private static void create(Path folder) throws IOException {
@@ -284,9 +305,27 @@ final class DataFolder implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (lockFile) {
-            if (owner.isPresent() && lock.isValid() && Files.exists(folder)) {
-                owner.get().receive(folder);
+            if (owner.isPresent() && lock.isValid() && isOwn()) {
+                owner.get().receive(config.data());
             }
         }
+    }
+
+    /** A folder that was refused contains the files of others, whose owners must not change. */
+    private boolean isOwn() throws IOException {
+        if (!hasIdentity(config)) {
+            return Files.exists(config.data()) && !hasContent(config.data());
+        }
+        try {
+            checkOwner(config);
+            return true;
+        } catch (StartException e) {
+            return false;
+        }
+    }
+
+    /** {@return whether a folder exists and has more than a new data folder} */
+    static boolean hasContent(Path folder) throws IOException {
+        return Files.isDirectory(folder) && otherFile(folder, HARMLESS).isPresent();
     }
 }

@@ -31,15 +31,19 @@ final class FolderOwner {
     }
 
     /**
-     * Finds the user for whom root works: the owner of the data folder, or else of the nearest folder above it.
+     * Finds the user for whom root works: the owner of the data folder, or for a new one that of the nearest folder
+     * above it. Data in a folder of root is that of a node that root runs.
      *
-     * @return empty if this process does not run as root, or both folders belong to root
+     * @return empty if this process does not run as root, or that folder belongs to root
      */
     static Optional<FolderOwner> otherThanRoot(Path data) throws IOException {
         if (!ROOT.equals(System.getProperty("user.name"))) {
             return Optional.empty();
         }
-        for (Path folder : List.of(Folders.existing(data), Folders.existing(data.resolveSibling("")))) {
+        List<Path> folders = DataFolder.hasContent(data)
+                ? List.of(data)
+                : List.of(Folders.existing(data), Folders.existing(data.resolveSibling("")));
+        for (Path folder : folders) {
             PosixFileAttributes attributes = Files.readAttributes(folder, PosixFileAttributes.class);
             if (!isRoot(attributes)) {
                 return Optional.of(new FolderOwner(folder, attributes));

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupWriter;
+import io.holdfast.server.backup.RestoreEpoch;
 import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.ServerConfig;
+import io.holdfast.statemachine.ratis.identity.ClusterId;
+import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -72,6 +75,36 @@ class BackupRestorerTest {
                         config.file() + ": data is " + config.data()
                                 + ", which is not empty: it contains identity; add --replace to move the data of this node aside");
         assertThat(names()).containsExactly("identity", "lock");
+    }
+
+    @Test
+    void a_replacement_that_fails_leaves_the_old_data_in_place() throws Exception {
+        DataFolder.open(config).close();
+
+        assertThatExceptionOfType(UnusableBackupException.class)
+                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), aside -> {}));
+
+        assertThat(names()).containsExactly("identity", "lock");
+        assertThat(root).isDirectoryNotContaining("glob:**aside*");
+    }
+
+    @Test
+    void a_replacement_needs_a_later_epoch_than_the_restore_that_it_replaces() throws Exception {
+        long epoch = Instant.now().getEpochSecond() - 5;
+        long index = 42
+                + RestoreEpoch.choose(OptionalLong.of(epoch), 42, Instant.EPOCH, 1, Instant.now())
+                        .indexesAhead();
+        DataFolder.open(config).close();
+        NodeIdentity.write(config.data(), ClusterId.ofRestore(index, new byte[0]));
+
+        for (long used : List.of(epoch - 1, epoch)) {
+            assertThatExceptionOfType(RestoreEpoch.BadEpochException.class)
+                    .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.of(used), aside -> {}))
+                    .withMessageContaining("fencing tokens would be repeated");
+        }
+        // This epoch passes, and the files of the backup are examined.
+        assertThatExceptionOfType(UnusableBackupException.class)
+                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.of(epoch + 1), aside -> {}));
     }
 
     @Test

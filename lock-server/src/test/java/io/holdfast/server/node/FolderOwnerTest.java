@@ -61,6 +61,28 @@ class FolderOwnerTest {
     }
 
     @Test
+    void the_data_of_a_node_that_root_runs_stays_with_root_also_in_the_folder_of_a_user() throws Exception {
+        Files.setAttribute(home, "unix:uid", 0);
+        DataFolder.open(config).close();
+        Files.setAttribute(home, "unix:uid", SERVICE);
+
+        DataFolder.open(config).close();
+
+        assertThat(owners(data)).containsOnly(0);
+        assertThat(StartCheck.isFolderInUse(config)).isFalse();
+    }
+
+    @Test
+    void the_files_in_a_folder_that_is_refused_keep_their_owner() throws Exception {
+        Path other = Files.createFile(Files.createDirectory(data).resolve("other"));
+        Files.setAttribute(data, "unix:uid", SERVICE);
+
+        assertThatThrownBy(() -> DataFolder.open(config)).hasMessageContaining("is not empty");
+
+        assertThat(owners(other)).containsOnly(0);
+    }
+
+    @Test
     void the_service_gets_a_new_folder_if_its_data_is_moved_aside_in_a_folder_of_root() throws Exception {
         DataFolder.open(config).close();
         Files.setAttribute(home, "unix:uid", 0);
