@@ -17,6 +17,7 @@ import io.holdfast.core.LockTable;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.v1.ErrorReason;
 import java.security.MessageDigest;
 import java.time.Duration;
@@ -309,6 +310,9 @@ public final class AccessControl {
 
     /** {@return the common name in the certificate of a client; empty if it showed none} */
     public static Optional<String> commonName(SSLSession tls) {
+        if (NodeCertificates.isOfMember(tls)) {
+            return Optional.empty();
+        }
         try {
             for (Rdn part : new LdapName(tls.getPeerPrincipal().getName()).getRdns()) {
                 if (part.getType().equalsIgnoreCase("CN")) {

@@ -42,6 +42,7 @@ final class ClientOrMemberTrust extends X509ExtendedTrustManager {
                 throw notClient;
             }
             nodes.checkClientTrusted(chain, authType, engine);
+            engine.getHandshakeSession().putValue(NodeCertificates.OF_MEMBER, true);
         }
     }
 

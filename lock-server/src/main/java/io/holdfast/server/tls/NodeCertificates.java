@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +48,9 @@ public final class NodeCertificates {
 
     private static final List<ConfigKey<Optional<Path>>> KEYS =
             List.of(ConfigKeys.TLS_CERTIFICATE, ConfigKeys.TLS_KEY, ConfigKeys.TLS_CA, ConfigKeys.TLS_CLIENT_CA);
+
+    /** Marks a session that {@code tls.ca} has admitted, and not {@code tls.client-ca}. */
+    static final String OF_MEMBER = "holdfast-member";
 
     private static final long CHECK_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -255,6 +259,11 @@ public final class NodeCertificates {
      */
     public void acceptMembers(Supplier<List<String>> addresses) {
         memberAddresses = addresses;
+    }
+
+    /** {@return whether only {@code tls.ca} has signed the certificate of a connection} It then names no principal. */
+    public static boolean isOfMember(SSLSession tls) {
+        return tls.getValue(OF_MEMBER) != null;
     }
 
     /** {@return whether the files have changed, but cannot be used} */

@@ -16,6 +16,11 @@ import io.holdfast.server.config.HostPort;
 import io.holdfast.server.config.MemberConfig;
 import io.holdfast.server.grpc.Requests;
 import io.holdfast.server.tls.CertificateAuthority;
+import io.holdfast.v1.AccessRule;
+import io.holdfast.v1.AccessRule.Permission;
+import io.holdfast.v1.AccessServiceGrpc;
+import io.holdfast.v1.ChangeAccessRequest;
+import io.holdfast.v1.GetCallerRequest;
 import io.holdfast.v1.LockServiceGrpc;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -106,6 +111,20 @@ class ReadinessIT {
             assertThat(acquire(member, "node")).isTrue();
             assertThatThrownBy(() -> acquire(member, "web")).isInstanceOf(StatusRuntimeException.class);
         }
+
+        // Only the authority for clients names principals.
+        await().atMost(PATIENCE).until(() -> metric("holdfast_feature_level") > 1);
+        Member first = members.getFirst();
+        for (String name : List.of("node", "shop")) {
+            ChangeAccessRequest create = ChangeAccessRequest.newBuilder()
+                    .setSetPermissions(ChangeAccessRequest.SetPermissions.newBuilder()
+                            .setName(name)
+                            .addPermissions(AccessRule.newBuilder().setPermission(Permission.ADMIN)))
+                    .build();
+            call(first, "shop", it -> AccessServiceGrpc.newBlockingStub(it).changeAccess(create));
+        }
+        await().atMost(PATIENCE).until(() -> principal(first, "shop").equals("shop"));
+        assertThat(principal(first, "node")).isEmpty();
     }
 
     /** In a cluster of five, a follower knows less about the age of its state, and more so with long timeouts. */
@@ -171,6 +190,24 @@ class ReadinessIT {
     }
 
     private boolean acquire(Member member, String certificate) throws Exception {
+        var request =
+                Requests.acquire(certificate + "/" + member.config.id(), "A").build();
+        return call(
+                        member,
+                        certificate,
+                        it -> LockServiceGrpc.newBlockingStub(it).acquire(request))
+                .hasGranted();
+    }
+
+    private String principal(Member member, String certificate) throws Exception {
+        return call(
+                        member,
+                        certificate,
+                        it -> AccessServiceGrpc.newBlockingStub(it).getCaller(GetCallerRequest.getDefaultInstance()))
+                .getName();
+    }
+
+    private <A> A call(Member member, String certificate, Function<ManagedChannel, A> call) throws Exception {
         // Unlike the default, this one shows its certificate also if the port names another authority.
         AdvancedTlsX509KeyManager key = new AdvancedTlsX509KeyManager();
         key.updateIdentityCredentials(
@@ -184,10 +221,7 @@ class ReadinessIT {
                                 .build())
                 .build();
         try {
-            return LockServiceGrpc.newBlockingStub(channel)
-                    .acquire(Requests.acquire(certificate + "/" + member.config.id(), "A")
-                            .build())
-                    .hasGranted();
+            return call.apply(channel);
         } finally {
             channel.shutdownNow();
         }
