@@ -118,8 +118,9 @@ final class ClusterDoctor {
                 problems,
                 answering.stream()
                         .filter(node -> has(node, "REQUESTS_FAIL") || has(node, "MEMBER_UNREACHABLE"))
-                        .map(node -> "on " + host(node) + ": check that " + node.id() + " reaches the client port of"
-                                + " each member (firewall, DNS, certificates); see docs/operators/troubleshooting.md")
+                        .map(
+                                node -> "on " + host(node) + ": check that " + node.id() + " reaches the client port of"
+                                        + " each member (firewall, DNS, certificates, access.tokens); see docs/operators/troubleshooting.md")
                         .toList(),
                 answering.size() == status.nodes().size() ? "all nodes serve" : "all nodes that answer serve");
     }

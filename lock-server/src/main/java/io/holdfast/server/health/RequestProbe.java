@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
  */
 public final class RequestProbe {
     private static final long INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
-    private static final String NO_ANSWER = "the leader does not answer";
+    private static final Failure NO_ANSWER = new Failure("the leader does not answer", false);
 
     /** The way that the requests of clients take. No method blocks. */
     public interface Path {
@@ -23,11 +23,19 @@ public final class RequestProbe {
         boolean takeSuccess();
 
         /** {@return why a request that changes nothing has failed; empty if it has passed} */
-        CompletionStage<Optional<String>> send(Duration timeout);
+        CompletionStage<Optional<Failure>> send(Duration timeout);
 
         /** {@return whether another node leads, and says on the same connection that it serves} */
         CompletionStage<Boolean> isLeaderServing(Duration timeout);
     }
+
+    /**
+     * Why a request has failed.
+     *
+     * @param cause the reason in words
+     * @param isRefusal false if it only got no answer in time, which load can cause
+     */
+    public record Failure(String cause, boolean isRefusal) {}
 
     private final Path path;
     private final Duration maxAge;
@@ -37,7 +45,8 @@ public final class RequestProbe {
     private OptionalLong passedAt = OptionalLong.empty();
     private OptionalLong unansweredSince = OptionalLong.empty();
     private long leaderAskedAt;
-    private String cause = NO_ANSWER;
+    private OptionalLong sentAt = OptionalLong.empty();
+    private Failure last = NO_ANSWER;
 
     /** The last moment at which no request could pass anyway, because the node had no contact with a leader. */
     private long excusedAt;
@@ -75,7 +84,7 @@ public final class RequestProbe {
         } else if (knowsLeader && startsQuestion(now)) {
             var unused = path.isLeaderServing(maxAge).thenAccept(isServing -> {
                 if (isServing) {
-                    passed();
+                    passedUnlessRefused();
                 }
             });
         }
@@ -86,36 +95,46 @@ public final class RequestProbe {
     }
 
     private synchronized boolean startsRequest(long now) {
-        if (isWithin(passedAt, INTERVAL_NANOS, now) || isWithin(unansweredSince, maxAge.toNanos(), now)) {
+        if (isWithin(passedAt, INTERVAL_NANOS, now)
+                || isWithin(sentAt, INTERVAL_NANOS, now)
+                || isWithin(unansweredSince, maxAge.toNanos(), now)) {
             return false;
         }
-        unansweredSince = OptionalLong.of(now);
+        sentAt = OptionalLong.of(now);
+        unansweredSince = sentAt;
         leaderAskedAt = now;
         return true;
     }
 
+    /** The leader's health excuses no refusal, which the router can repeat for seconds before it reports it. */
     private synchronized boolean startsQuestion(long now) {
-        if (unansweredSince.isEmpty() || now - leaderAskedAt < INTERVAL_NANOS) {
+        if (unansweredSince.isEmpty() || last.isRefusal || now - leaderAskedAt < INTERVAL_NANOS) {
             return false;
         }
         leaderAskedAt = now;
         return true;
     }
 
-    private synchronized void ended(long sentAt, Optional<String> failure) {
-        if (unansweredSince.equals(OptionalLong.of(sentAt))) {
+    private synchronized void ended(long startNanos, Optional<Failure> failure) {
+        if (unansweredSince.equals(OptionalLong.of(startNanos))) {
             unansweredSince = OptionalLong.empty();
         }
         if (failure.isPresent()) {
-            cause = failure.get();
+            last = failure.get();
         } else {
+            passed();
+        }
+    }
+
+    private synchronized void passedUnlessRefused() {
+        if (!last.isRefusal) {
             passed();
         }
     }
 
     private synchronized void passed() {
         passedAt = OptionalLong.of(nanoTime.getAsLong());
-        cause = NO_ANSWER;
+        last = NO_ANSWER;
     }
 
     private static boolean isWithin(OptionalLong at, long nanos, long now) {
@@ -134,7 +153,7 @@ public final class RequestProbe {
                         ? new Trouble(Trouble.Kind.CATCHING_UP, "no request of the node has reached the leader yet")
                         : new Trouble(
                                 Trouble.Kind.REQUESTS_FAIL,
-                                "requests have failed for " + failing.toSeconds() + " s: " + cause));
+                                "requests have failed for " + failing.toSeconds() + " s: " + last.cause));
     }
 
     /** {@return whether requests have failed for some seconds, although the node has contact with the cluster} */

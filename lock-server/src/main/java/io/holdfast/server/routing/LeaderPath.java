@@ -60,7 +60,7 @@ public final class LeaderPath implements RequestProbe.Path {
     }
 
     @Override
-    public CompletionStage<Optional<String>> send(Duration timeout) {
+    public CompletionStage<Optional<RequestProbe.Failure>> send(Duration timeout) {
         Result result = new Result();
         LeaderRouter.withTimeout(LIKE_A_CLIENT, timeout.toMillis())
                 .run(() -> router.read(
@@ -110,7 +110,7 @@ public final class LeaderPath implements RequestProbe.Path {
     }
 
     private static final class Result implements StreamObserver<ListMembersResponse> {
-        final CompletableFuture<Optional<String>> failure = new CompletableFuture<>();
+        final CompletableFuture<Optional<RequestProbe.Failure>> failure = new CompletableFuture<>();
 
         @Override
         public void onNext(ListMembersResponse response) {}
@@ -123,11 +123,12 @@ public final class LeaderPath implements RequestProbe.Path {
         /** A refusal because of load shows that the path works. */
         @Override
         public void onError(Throwable error) {
+            ErrorReason reason = StatusMapper.reason(error).orElse(ErrorReason.OUTCOME_UNKNOWN);
+            String cause = String.valueOf(Status.fromThrowable(error).getDescription());
             failure.complete(
-                    StatusMapper.reason(error).equals(Optional.of(ErrorReason.OVERLOADED))
+                    reason == ErrorReason.OVERLOADED
                             ? Optional.empty()
-                            : Optional.of(
-                                    String.valueOf(Status.fromThrowable(error).getDescription())));
+                            : Optional.of(new RequestProbe.Failure(cause, reason != ErrorReason.OUTCOME_UNKNOWN)));
         }
     }
 }

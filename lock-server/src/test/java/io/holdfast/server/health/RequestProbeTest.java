@@ -11,12 +11,12 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
 class RequestProbeTest implements RequestProbe.Path {
-    private final List<CompletableFuture<Optional<String>>> sent = new ArrayList<>();
+    private final List<CompletableFuture<Optional<RequestProbe.Failure>>> sent = new ArrayList<>();
     private long now = 7_000_000_000L;
     private boolean clientsSucceed;
     private boolean isLeaderServing;
     private boolean knowsLeader = true;
-    private Optional<Optional<String>> answer = Optional.of(Optional.empty());
+    private Optional<Optional<RequestProbe.Failure>> answer = Optional.of(Optional.empty());
     private final RequestProbe probe = new RequestProbe(this, Duration.ofSeconds(5), () -> now);
 
     @Override
@@ -25,7 +25,7 @@ class RequestProbeTest implements RequestProbe.Path {
     }
 
     @Override
-    public CompletionStage<Optional<String>> send(Duration timeout) {
+    public CompletionStage<Optional<RequestProbe.Failure>> send(Duration timeout) {
         sent.add(new CompletableFuture<>());
         answer.ifPresent(sent.getLast()::complete);
         return sent.getLast();
@@ -59,7 +59,7 @@ class RequestProbeTest implements RequestProbe.Path {
     @Test
     void failures_make_a_node_unready_after_some_seconds_and_one_success_ends_that() {
         pass(1);
-        answer = Optional.of(Optional.of("connection refused"));
+        answer = Optional.of(Optional.of(new RequestProbe.Failure("connection refused", true)));
 
         pass(3);
         assertThat(kind()).isEmpty();
@@ -84,6 +84,19 @@ class RequestProbeTest implements RequestProbe.Path {
 
         isLeaderServing = false;
         pass(6);
+        assertThat(probe.isFailing()).isTrue();
+    }
+
+    @Test
+    void refused_requests_are_sent_once_a_second_and_the_health_of_the_leader_does_not_excuse_them() {
+        isLeaderServing = true;
+        answer = Optional.of(Optional.of(new RequestProbe.Failure("access denied", true)));
+        pass(3);
+        assertThat(sent).hasSize(3);
+
+        answer = Optional.empty();
+        pass(4);
+
         assertThat(probe.isFailing()).isTrue();
     }
 
