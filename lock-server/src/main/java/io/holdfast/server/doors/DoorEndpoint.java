@@ -219,7 +219,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
             boolean isWorthRetry = reason == ErrorReason.OUTCOME_UNKNOWN
                     || (repeatedSinceNanos.isPresent() && reason != ErrorReason.ACCESS_DENIED);
             if (isWorthRetry && nanoTime() - since < OrderedCommands.RETRY_TIME.toNanos()) {
-                var cancel = after(
+                var unusedCancel = after(
                         OrderedCommands.RETRY_PAUSE, admission.wrap(() -> askForIndex(index, OptionalLong.of(since))));
             } else {
                 index.completeExceptionally(failure);

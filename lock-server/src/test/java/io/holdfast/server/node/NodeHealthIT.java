@@ -90,7 +90,7 @@ class NodeHealthIT {
             started.get("/v1/backup");
 
             await().atMost(PATIENCE).until(() -> started.metric(wait) > 0);
-            assertThat(started.metric(backup)).isGreaterThanOrEqualTo(before);
+            assertThat(started.metric(backup)).isGreaterThanOrEqualTo((double) before);
         }
     }
 
