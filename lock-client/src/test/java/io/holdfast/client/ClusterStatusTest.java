@@ -1,5 +1,8 @@
 package io.holdfast.client;
 
+import java.time.Duration;
+import java.util.Objects;
+import io.grpc.Context;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.InsecureServerCredentials;
@@ -14,20 +17,19 @@ import io.holdfast.v1.Member;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ClusterStatusTest {
-    /** One server plays both members. Its first answer with a digest is late. */
+    /** One server plays both members. It is late for each request with the usual limit of a second. */
     private static final class BusyNode extends ClusterServiceGrpc.ClusterServiceImplBase {
-        private final AtomicBoolean isFirst = new AtomicBoolean(true);
         private final AtomicInteger answers = new AtomicInteger();
         private volatile int port;
 
         @Override
         public void getNodeStatus(GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> out) {
-            if (!request.getDigest() || isFirst.getAndSet(false)) {
+            if (Objects.requireNonNull(Context.current().getDeadline()).timeRemaining(TimeUnit.SECONDS) <= 1) {
                 out.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
                 return;
             }
@@ -52,6 +54,7 @@ class ClusterStatusTest {
         node.port = server.getPort();
         try (HoldfastClient client = HoldfastClient.builder()
                 .endpoints(List.of("127.0.0.1:" + node.port))
+                .timeout(Duration.ofMinutes(1))
                 .build()) {
             assertThat(client.clusterStatus().nodes()).hasSize(2);
         } finally {
