@@ -1,10 +1,8 @@
 package io.holdfast.client;
 
-import java.time.Duration;
-import java.util.Objects;
-import io.grpc.Context;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Context;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.Status;
@@ -16,7 +14,9 @@ import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.Member;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;

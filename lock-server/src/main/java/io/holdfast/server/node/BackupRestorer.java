@@ -63,7 +63,7 @@ public final class BackupRestorer {
 
     /**
      * Restores a backup in place of the data of a stopped node, which is renamed. If this fails, the node has its old
-     * data again, because a node without data could start a new cluster.
+     * data again, because a node without data could start a new cluster. If it is killed, it can be repeated.
      *
      * @param backup the backup file
      * @param config the configuration of the node
@@ -78,21 +78,19 @@ public final class BackupRestorer {
             throws StartException, BadEpochException, IOException {
         BackupManifest manifest = BackupReader.verify(backup);
         RestoreEpoch chosen = new BackupRestorer(backup, config, epoch).epoch(manifest);
+        Replacement replacement = new Replacement(config);
+        replacement.end(); // of an attempt that was killed
         Optional<ClusterId> earlier = earlierRestore(config);
         if (earlier.isPresent()) {
             chosen.requireAfter(earlier.get().index(), manifest.facts().index(), Instant.now());
         }
-        Optional<Path> aside = DataFolder.moveAside(config, Instant.now());
-        boolean isDone = false;
         try {
+            Optional<Path> aside = replacement.begin(Instant.now());
             Restored restored = run(backup, config, epoch);
-            isDone = true;
             aside.ifPresent(onReplaced);
             return restored;
         } finally {
-            if (!isDone && aside.isPresent()) {
-                DataFolder.moveBack(config, aside.get());
-            }
+            replacement.end();
         }
     }
 

@@ -102,6 +102,9 @@ final class DataFolder implements AutoCloseable {
      */
     static boolean inspect(ServerConfig config) throws StartException {
         Path folder = config.data();
+        if (!hasIdentity(config)) {
+            new Replacement(config).requireNone();
+        }
         try {
             if (Files.notExists(folder)) {
                 requireWritable(config, Folders.existing(folder));
@@ -116,7 +119,7 @@ final class DataFolder implements AutoCloseable {
             } else {
                 requireNoOtherFile(config);
             }
-            return isInUse(folder.resolve(LOCK));
+            return isInUse(config);
         } catch (IOException e) {
             throw unusable(config, "cannot be used: ", e);
         }
@@ -139,7 +142,8 @@ final class DataFolder implements AutoCloseable {
         }
     }
 
-    private static boolean isInUse(Path lockFile) throws IOException {
+    static boolean isInUse(ServerConfig config) throws IOException {
+        Path lockFile = config.data().resolve(LOCK);
         if (Files.notExists(lockFile)) {
             return false;
         }
@@ -185,7 +189,7 @@ final class DataFolder implements AutoCloseable {
             DataFolder taken = take(config);
             try {
                 checkOwner(config);
-                Path aside = folder.resolveSibling(folder.getFileName() + ".aside-" + ASIDE.format(now));
+                Path aside = aside(config, now);
                 Files.move(folder, aside, StandardCopyOption.ATOMIC_MOVE);
                 if (taken.owner.isPresent()) {
                     create(folder); // the user of the service may not be allowed to
@@ -201,25 +205,9 @@ final class DataFolder implements AutoCloseable {
         }
     }
 
-    /**
-     * Undoes {@link #moveAside}.
-     *
-     * @throws StartException if the new folder has data, or the old one cannot be renamed
-     */
-    static void moveBack(ServerConfig config, Path aside) throws StartException {
-        try {
-            if (hasContent(config.data())) {
-                throw new IOException("it is not empty");
-            }
-            Folders.delete(config.data());
-            Files.move(aside, config.data(), StandardCopyOption.ATOMIC_MOVE);
-            Folders.force(aside.resolveSibling(""));
-        } catch (IOException e) {
-            throw refused(
-                    config,
-                    "was not restored, and cannot get its old data back from " + aside + " (" + e.getMessage()
-                            + "). Do not start the node before a restore has succeeded");
-        }
+    /** {@return the name that {@link #moveAside} gives to the old data} */
+    static Path aside(ServerConfig config, Instant now) {
+        return config.data().resolveSibling(config.data().getFileName() + ".aside-" + ASIDE.format(now));
     }
 
     /** Locks the folder, also if it belongs to another node. */
@@ -255,8 +243,10 @@ final class DataFolder implements AutoCloseable {
     private static void checkIdentity(ServerConfig config) throws IOException, StartException {
         if (Files.exists(config.data().resolve(IDENTITY))) {
             checkOwner(config);
+            new Replacement(config).forget();
             return;
         }
+        new Replacement(config).requireNone();
         requireNoOtherFile(config);
         claim(config);
     }

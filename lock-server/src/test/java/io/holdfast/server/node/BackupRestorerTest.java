@@ -89,6 +89,33 @@ class BackupRestorerTest {
     }
 
     @Test
+    void a_node_does_not_start_after_a_killed_replacement_and_the_next_attempt_finds_the_old_data() throws Exception {
+        DataFolder.open(config).close();
+        Files.createFile(config.data().resolve("old"));
+        assertThat(new Replacement(config).begin(Instant.now())).isPresent();
+
+        assertThatExceptionOfType(StartException.class)
+                .isThrownBy(() -> DataFolder.open(config))
+                .withMessageContaining("unfinished restore");
+
+        Files.createDirectory(config.data().resolve("restore.new"));
+        assertThatExceptionOfType(UnusableBackupException.class)
+                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), aside -> {}));
+        assertThat(names()).containsExactly("identity", "lock", "old");
+        assertThat(root).isDirectoryNotContaining("glob:**data.*");
+    }
+
+    @Test
+    void a_link_is_not_replaced_by_a_folder_on_another_disk() throws Exception {
+        Files.createSymbolicLink(config.data(), Files.createDirectory(root.resolve("disk")));
+        DataFolder.open(config).close();
+
+        assertThatExceptionOfType(StartException.class)
+                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), aside -> {}))
+                .withMessageContaining("is a symbolic link");
+    }
+
+    @Test
     void a_replacement_needs_a_later_epoch_than_the_restore_that_it_replaces() throws Exception {
         long epoch = Instant.now().getEpochSecond() - 5;
         long index = 42
