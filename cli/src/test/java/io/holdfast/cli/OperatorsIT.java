@@ -202,7 +202,7 @@ final class OperatorsIT {
         Path backup = folder.resolve("monday.zip");
         var held = holdfast("acquire", "restored/1", "--ttl", "10m", "--owner", "A");
         assertThat(held.code()).isZero();
-        long monthLong = token(holdfast("acquire", "restored/month", "--ttl", "30d"));
+        long monthLong = token(holdfast("acquire", "long/month", "--ttl", "30d"));
 
         CommandLineRun made = holdfast("backup", backup.toString());
         assertThat(made.out())
@@ -244,7 +244,7 @@ final class OperatorsIT {
                 .startsWith("restored   n1 of cluster next, in " + folder.resolve("new") + "\nfrom       " + backup)
                 .contains("principals and access tokens that were removed after the backup work again")
                 .contains("\nholds      1 with more than an hour left")
-                .containsPattern("\n +restored/month +" + monthLong + " +(29|30)d")
+                .containsPattern("\n +long/month +" + monthLong + " +(29|30)d")
                 .endsWith("\nnext       start the node\n");
         assertThat(CommandLineRun.of(confirmed)).satisfies(it -> {
             assertThat(it.code()).isEqualTo(2);
@@ -285,7 +285,7 @@ final class OperatorsIT {
                 .satisfies(it -> {
                     assertThat(it.err()).contains("the old data is now in " + folder.resolve("new.aside-"));
                     assertThat(it.out())
-                            .contains("\"longHoldCount\":1,\"longHolds\":[{\"name\":\"restored/month\",\"token\":\""
+                            .contains("\"longHoldCount\":1,\"longHolds\":[{\"name\":\"long/month\",\"token\":\""
                                     + monthLong + "\"");
                 });
         try (Node again = Node.start(ConfigFile.load(config), reason -> {})) {
