@@ -215,7 +215,7 @@ final class LeaseTable {
 
     /** Waiters from a backup are older than all others. */
     private void endWaitsFromBackup() {
-        if (state.restores.count() > 0) {
+        if (state.restores.endsWaits()) {
             state.waiters.of("").stream()
                     .takeWhile(state::isEndedByRestore)
                     .limit(state.limits.expiryBatch())

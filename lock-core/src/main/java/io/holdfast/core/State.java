@@ -519,7 +519,7 @@ final class State {
      * of a keyspace stays as long as its key, from which its client learns of a grant.
      */
     boolean isEndedByRestore(QueuedWaiter waiter) {
-        return featureLevel >= FeatureLevel.NO_WAITERS_FROM_BACKUP
+        return restores.endsWaits()
                 && isFromBackup(waiter.lease)
                 && waiter.lease.keyspace().isEmpty();
     }

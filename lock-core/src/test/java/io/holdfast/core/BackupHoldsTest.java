@@ -87,6 +87,19 @@ class BackupHoldsTest {
     }
 
     @Test
+    void an_upgrade_after_the_restore_removes_no_waiter() {
+        store = atLevel9();
+        store.tries("job", "A", TTL);
+        store.waits("job", "B", TTL);
+        store = store.fromBackup();
+
+        store.run(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        store.release("job", "A");
+
+        assertThat(store.holder("job")).contains("B");
+    }
+
+    @Test
     void at_feature_level_9_a_waiter_cannot_renew_the_lock_that_it_gets_after_the_restore() {
         store = atLevel9();
         store.tries("job", "A", TTL);

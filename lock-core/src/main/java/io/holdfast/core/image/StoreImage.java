@@ -107,10 +107,12 @@ public record StoreImage(
      * @param count how often the store was restored
      * @param lastToken the last fencing token in the latest backup; 0 if there was none
      * @param lastSequence the last sequence in that backup; 0 if there was none
+     * @param endsWaits whether that backup had {@link FeatureLevel#NO_WAITERS_FROM_BACKUP}. An upgrade after the
+     *     restore removes no waiter
      */
-    public record Restores(int count, long lastToken, long lastSequence) {
+    public record Restores(int count, long lastToken, long lastSequence, boolean endsWaits) {
         /** The state of a store that was never restored. */
-        public static final Restores NONE = new Restores(0, 0, 0);
+        public static final Restores NONE = new Restores(0, 0, 0, false);
 
         /** Refuses numbers out of range. */
         public Restores {
@@ -186,7 +188,11 @@ public record StoreImage(
     public StoreImage restored() {
         Restores after = featureLevel < FeatureLevel.CLOSED_GATES
                 ? restores
-                : new Restores(restores.count() + 1, lastToken, lastSequence);
+                : new Restores(
+                        restores.count() + 1,
+                        lastToken,
+                        lastSequence,
+                        featureLevel >= FeatureLevel.NO_WAITERS_FROM_BACKUP);
         return new StoreImage(
                 appliedIndex,
                 clockNanos,

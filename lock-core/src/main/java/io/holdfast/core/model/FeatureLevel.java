@@ -55,7 +55,7 @@ public final class FeatureLevel {
      */
     public static final int CLOSED_GATES = 9;
 
-    /** From this feature level on, a waiter from a backup leaves its queue after the restore. */
+    /** The waiters in a backup of this feature level or a higher one leave their queues after a restore. */
     public static final int NO_WAITERS_FROM_BACKUP = 10;
 
     private FeatureLevel() {}

@@ -154,6 +154,7 @@ public final class ImageCodec {
                 .setRestores(store.restores().count())
                 .setLastTokenOfBackup(store.restores().lastToken())
                 .setLastSequenceOfBackup(store.restores().lastSequence())
+                .setRestoreEndsWaits(store.restores().endsWaits())
                 .setFinished(memory(store.finished()))
                 .setEnded(memory(store.ended()));
         if (!store.finishedUndated().equals(StoreImage.Memory.UNUSED)) {
@@ -188,7 +189,10 @@ public final class ImageCodec {
                 events(known(store.getEvents())),
                 limits,
                 new StoreImage.Restores(
-                        store.getRestores(), store.getLastTokenOfBackup(), store.getLastSequenceOfBackup()),
+                        store.getRestores(),
+                        store.getLastTokenOfBackup(),
+                        store.getLastSequenceOfBackup(),
+                        store.getRestoreEndsWaits()),
                 store.hasFinishedUndated() ? memory(known(store.getFinishedUndated())) : StoreImage.Memory.UNUSED,
                 store.hasFinishedOfKeyspaces()
                         ? memory(known(store.getFinishedOfKeyspaces()))
