@@ -3,11 +3,15 @@ package io.holdfast.statemachine.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.core.LockTable;
+import io.holdfast.core.command.Command;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.ImageKey;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
+import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
+import io.holdfast.core.model.Position;
 import io.holdfast.core.model.SessionId;
 import io.holdfast.log.v1.IdRecord;
 import io.holdfast.snapshot.v1.EndedRecord;
@@ -74,6 +78,15 @@ class ImageCodecTest {
         byte[] withLimits = HEX.parseHex(STORED.getProperty("store-with-limits"));
         assertThat(ImageCodec.decodeStore(withLimits)).isEqualTo(SampleImages.STORE_WITH_LIMITS);
         assertThat(ImageCodec.encode(SampleImages.STORE_WITH_LIMITS)).isEqualTo(withLimits);
+    }
+
+    @Test
+    void a_restored_store_remembers_whether_its_waits_end() {
+        LockTable table = new LockTable(Limits.DEFAULT);
+        var unused = table.apply(new Position(1, 0, 0), List.of(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST)));
+        byte[] stored = ImageCodec.encode(table.takeChanges().store().restored());
+
+        assertThat(ImageCodec.decodeStore(stored).restores().endsWaits()).isTrue();
     }
 
     @Test
