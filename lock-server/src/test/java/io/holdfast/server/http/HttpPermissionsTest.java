@@ -135,13 +135,17 @@ class HttpPermissionsTest {
         String token = new PermissionCases.Row(Permission.READ, false).token();
         HttpRequest request =
                 get("/metrics").header("Authorization", "Bearer " + token).build();
+        // Other tests share this list of connections.
+        var before = access.limits().registry().clients().toList();
         // The connection stays open only if the whole body is read.
         assertThat(client.send(request, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
 
-        assertThat(access.limits().registry().clients().map(it -> it.listed().origin()))
-                .filteredOn(it -> it.protocol().equals("http"))
-                .singleElement()
-                .satisfies(it -> assertThat(it.principal()).isNotEmpty());
+        assertThat(access.limits()
+                        .registry()
+                        .clients()
+                        .filter(it -> !before.contains(it))
+                        .map(it -> it.listed().origin()))
+                .anyMatch(it -> it.protocol().equals("http") && !it.principal().isEmpty());
     }
 
     private HttpRequest.Builder get(String path) {
