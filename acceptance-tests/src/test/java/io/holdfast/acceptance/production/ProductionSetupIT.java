@@ -713,6 +713,7 @@ class ProductionSetupIT {
 
     @Test
     void prometheus_reads_all_nodes_and_raises_no_alert() throws IOException {
+        setup.run(ADMIN, "holdfast backup monitored.zip --force"); // a cluster without a backup has an alert
         String configuration = page("config/monitoring/prometheus.yaml").text();
         // Its first comment has the commands that make the credentials.
         setup.run(
