@@ -102,7 +102,7 @@ final class State {
     /** The waiting requests. A request for a set of locks counts once. */
     int waiterCount;
 
-    final WaitersByAge waiters = new WaitersByAge();
+    final WaitQueue.ByAge waiters = new WaitQueue.ByAge();
 
     /** Sessions, keys, and holds and waiters of one-shot owners. */
     int leaseCount;

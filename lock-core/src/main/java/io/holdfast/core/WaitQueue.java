@@ -3,6 +3,7 @@ package io.holdfast.core;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.OwnerKey;
 import java.util.Collection;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.SequencedCollection;
 import java.util.TreeMap;
@@ -79,5 +80,32 @@ final class WaitQueue {
         byOwner.remove(waiter.lease.ownerKey());
         multiWaiters.remove(waiter.sequence);
         return bySequence.isEmpty() ? EMPTY : this;
+    }
+
+    /** The waiters of all queues, by their keyspace and in the order in which they began to wait. It is not stored. */
+    static final class ByAge {
+        private final NavigableMap<String, NavigableMap<Long, QueuedWaiter>> byKeyspace = new TreeMap<>();
+
+        void add(QueuedWaiter waiter) {
+            beside(waiter).put(waiter.sequence, waiter);
+        }
+
+        void remove(QueuedWaiter waiter) {
+            beside(waiter).remove(waiter.sequence);
+        }
+
+        private NavigableMap<Long, QueuedWaiter> beside(QueuedWaiter waiter) {
+            return byKeyspace.computeIfAbsent(waiter.lease.keyspace(), it -> new TreeMap<>());
+        }
+
+        /**
+         * {@return the waiters of a keyspace, the oldest first}
+         *
+         * @param keyspace empty for the clients of the lock table itself
+         */
+        Collection<QueuedWaiter> of(String keyspace) {
+            NavigableMap<Long, QueuedWaiter> waiters = byKeyspace.get(keyspace);
+            return waiters == null ? List.of() : waiters.values();
+        }
     }
 }

@@ -192,8 +192,8 @@ public final class Node implements AutoCloseable {
         raft = started;
         PermissionKnowledge permissions = new PermissionKnowledge(started, cluster, security.access());
         security.access().closeUntil(permissions, config.get(ConfigKeys.LEADER_WAIT));
-        HealthWatch health =
-                new HealthWatch(config, started, cluster, security, doorPorts, door.leaderPath(), isStopping::get);
+        HealthMonitor health =
+                new HealthMonitor(config, started, cluster, security, doorPorts, door.leaderPath(), isStopping::get);
         security.certificates().ifPresent(it -> it.acceptMembers(this::memberAddresses));
         operations.start(started, health::health);
         proposer.start();
@@ -234,7 +234,7 @@ public final class Node implements AutoCloseable {
                 .toList();
     }
 
-    private void addMetrics(RaftNode started, HealthWatch health) {
+    private void addMetrics(RaftNode started, HealthMonitor health) {
         metrics.watchHealth(health::health);
         metrics.watchWaits(
                 "holdfast",
@@ -354,7 +354,7 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    private void openDoor(DoorEndpoint endpoint, HealthWatch health) throws StartException {
+    private void openDoor(DoorEndpoint endpoint, HealthMonitor health) throws StartException {
         Optional<HostPort> listen = config.get(ConfigKeys.bind(endpoint.door()));
         if (listen.isEmpty()) {
             return;
@@ -384,7 +384,7 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    private void openHttp(StatusPages pages, HealthWatch health) throws StartException {
+    private void openHttp(StatusPages pages, HealthMonitor health) throws StartException {
         Optional<HostPort> listen = config.get(ConfigKeys.BIND_HTTP);
         if (listen.isEmpty()) {
             return;
@@ -407,7 +407,7 @@ public final class Node implements AutoCloseable {
     }
 
     /** Catches exceptions, because the timer would not run the task again after one. */
-    private void maintainSafely(RaftNode started, PermissionKnowledge permissions, HealthWatch health) {
+    private void maintainSafely(RaftNode started, PermissionKnowledge permissions, HealthMonitor health) {
         try {
             permissions.poll();
             maintain(started, health);
@@ -416,7 +416,7 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    private void maintain(RaftNode started, HealthWatch health) {
+    private void maintain(RaftNode started, HealthMonitor health) {
         started.poll();
         security.certificates().ifPresent(NodeCertificates::reloadIfChanged);
         levels.poll();

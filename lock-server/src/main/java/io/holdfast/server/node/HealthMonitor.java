@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * Collects the problems that the parts of a node have found, lets {@link HealthRule} judge them, and logs those that no
  * part logs itself. One thread polls; any thread can ask.
  */
-final class HealthWatch {
-    private static final Logger LOG = LoggerFactory.getLogger(HealthWatch.class);
+final class HealthMonitor {
+    private static final Logger LOG = LoggerFactory.getLogger(HealthMonitor.class);
 
     private final ServerConfig config;
     private final RaftNode raft;
@@ -59,7 +59,7 @@ final class HealthWatch {
      * @param doorPorts the open doors; the node adds them later
      * @param path the way of a request to the leader
      */
-    HealthWatch(
+    HealthMonitor(
             ServerConfig config,
             RaftNode raft,
             RaftConnector cluster,
