@@ -1,5 +1,6 @@
 -- Holdfast's guard for PostgreSQL (11 or later): refuses writes under stale fencing tokens.
--- Errors: HF001 the token is stale, HF002 no token was presented for the row's resource.
+-- Errors: HF001 the token is stale, HF002 no token was presented for the row's resource,
+-- 55P03 another transaction has kept the resource locked for too long.
 CREATE SCHEMA IF NOT EXISTS holdfast;
 
 -- The newest token of each resource. One row a resource, for ever: a resource that is forgotten accepts old tokens.
@@ -11,14 +12,21 @@ CREATE TABLE IF NOT EXISTS holdfast.fencing (
 -- Presents a token for the rest of the transaction. Returns NULL if it is accepted, else the newest token.
 -- An older token is always refused. An equal one is accepted if again is true: one holder may write in many transactions.
 -- The row stays locked until the transaction ends; under READ COMMITTED the condition sees what was committed last.
+-- Unless the application has set lock_timeout, the rest of the transaction waits at most 20 s for each lock.
 CREATE OR REPLACE FUNCTION holdfast.present(the_resource text, the_token bigint, again boolean DEFAULT true)
 RETURNS bigint LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
   newest bigint;
+  presented text := COALESCE(NULLIF(current_setting('holdfast.presented', true), ''), '{}');
+  marker bigint := hashtextextended('holdfast.fencing ' || the_resource, 0);
+  blocker integer;
 BEGIN
   IF the_resource IS NULL OR the_token IS NULL OR the_token < 1 THEN
     RAISE EXCEPTION 'resource % and token %: a token is 1 or greater', the_resource, the_token
       USING ERRCODE = 'invalid_parameter_value';
+  END IF;
+  IF current_setting('lock_timeout') = '0' THEN
+    PERFORM set_config('lock_timeout', '20s', true);
   END IF;
   LOOP
     -- Refused without a lock: a late holder that sits in its transaction must not keep the others waiting.
@@ -30,13 +38,26 @@ BEGIN
       ON CONFLICT (resource) DO UPDATE SET token = EXCLUDED.token
       WHERE seen.token < EXCLUDED.token OR (again AND seen.token = EXCLUDED.token);
     IF FOUND THEN
-      PERFORM set_config('holdfast.presented', (
-        COALESCE(NULLIF(current_setting('holdfast.presented', true), ''), '{}')::jsonb
-          || jsonb_build_object(the_resource, the_token))::text, true);
+      PERFORM set_config(
+        'holdfast.presented', (presented::jsonb || jsonb_build_object(the_resource, the_token))::text, true);
+      -- pg_locks does not show row locks. This shared lock blocks nobody, and shows who has the resource.
+      -- The server's table of locks is small, so a transaction marks only its first few dozen resources.
+      IF length(presented) < 1000 THEN
+        PERFORM pg_try_advisory_xact_lock_shared(marker);
+      END IF;
       RETURN NULL;
     END IF;
     -- A newer token was committed meanwhile: look again.
   END LOOP;
+EXCEPTION WHEN lock_not_available THEN
+  SELECT pid INTO blocker FROM pg_locks
+    WHERE locktype = 'advisory' AND granted AND pid <> pg_backend_pid()
+      AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+      AND objsubid = 1 AND (classid::bigint << 32 | objid::bigint) = marker;
+  RAISE EXCEPTION 'token % was not presented for %: % still has the resource (lock timeout)',
+      the_token, the_resource, COALESCE('the open transaction of pid ' || blocker, 'another transaction')
+    USING ERRCODE = 'lock_not_available', HINT = 'Roll back and try again. If that transaction is frozen, '
+      || COALESCE('end it with SELECT pg_terminate_backend(' || blocker || ').', 'find it in pg_stat_activity.');
 END $$;
 
 -- The same for statements written by hand: a stale token is an error, which ends the transaction.
@@ -46,7 +67,8 @@ DECLARE
   newest bigint := holdfast.present(the_resource, the_token, again);
 BEGIN
   IF newest = the_token THEN
-    RAISE EXCEPTION 'write to % refused: token % has written already', the_resource, the_token USING ERRCODE = 'HF001';
+    RAISE EXCEPTION 'write to % refused: token % has claimed it or has written already', the_resource, the_token
+      USING ERRCODE = 'HF001';
   ELSIF newest IS NOT NULL THEN
     RAISE EXCEPTION 'write to % refused: token % is stale, token % has been there', the_resource, the_token, newest
       USING ERRCODE = 'HF001', HINT = 'The lock has a newer holder, or the token is from another cluster.';
