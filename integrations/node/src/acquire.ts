@@ -3,7 +3,9 @@ import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
 import { abandonAtExit, forget } from "./exit.js";
-import type { Answer, Body, Nodes } from "./nodes.js";
+import { beginWait, endWait } from "./kept.js";
+import type { HoldLimits } from "./leases.js";
+import type { Answer, Body, Transport } from "./nodes.js";
 import { Request, abandon, newId } from "./request.js";
 import * as timing from "./timing.js";
 
@@ -25,13 +27,15 @@ export interface LockOptions {
   label?: string;
   /** Renews the lock only while `Held.progress` is called at least this often. */
   progressWithinMs?: number;
+  /** The longest time for which the lock is held. Then it is lost, and no longer renewed. */
+  maxHoldMs?: number;
 }
 
 /** @internal More than a timer can wait, so no timer may get a time that grows with the TTL. */
 export const MAX_TTL_MS = 400 * 86_400_000;
-const OPTIONS = ["ttlMs", "waitMs", "signal", "shared", "capacity", "permits", "value", "label", "progressWithinMs"];
+const OPTIONS = "ttlMs waitMs signal shared capacity permits value label progressWithinMs maxHoldMs".split(" ");
 const MAX_OPEN_WAITS = 32; // requests that a node keeps open until the grant; further waits poll
-const MAX_WAITS_PER_LOCK = 4; // in the queue of the cluster; further ones queue in this process
+const MAX_WAITS_PER_LOCK = 16; // in the queue of the cluster; further ones queue in this process
 const MAX_LOCAL_PAUSE_MS = 60_000; // in the queue of this process, because a timer cannot wait for ever
 
 /** @internal */
@@ -49,7 +53,7 @@ export class Waits {
 /** @internal One call that takes a lock, as a series of steps with one request each. */
 export class Acquire {
   readonly request: Request;
-  readonly progressWithinMs: number;
+  readonly limits: HoldLimits;
   readonly #cancelled = new AbortController();
   readonly #turn = new AbortController();
   readonly #body: Record<string, unknown>;
@@ -58,7 +62,7 @@ export class Acquire {
   #holder = "";
 
   constructor(
-    private readonly nodes: Nodes,
+    private readonly nodes: Transport,
     private readonly waits: Waits,
     names: readonly string[],
     private readonly options: LockOptions,
@@ -72,7 +76,10 @@ export class Acquire {
     }
     this.request = new Request(names, Math.floor(millis("ttlMs", options.ttlMs ?? 10_000, 100, MAX_TTL_MS)));
     this.#end = performance.now() + millis("waitMs", options.waitMs ?? Infinity, 0, Infinity);
-    this.progressWithinMs = millis("progressWithinMs", options.progressWithinMs ?? Infinity, 1, Infinity);
+    this.limits = {
+      progressWithinMs: millis("progressWithinMs", options.progressWithinMs ?? Infinity, 1, Infinity),
+      maxHoldMs: millis("maxHoldMs", options.maxHoldMs ?? Infinity, 1, Infinity),
+    };
     const terms =
       capacity === undefined
         ? { mode: shared ? "SHARED" : "EXCLUSIVE", value }
@@ -102,6 +109,7 @@ export class Acquire {
     if (queue.push(this) <= MAX_WAITS_PER_LOCK) this.#turn.abort();
     abandonAtExit(this.request, this.nodes, () => this.cancel(new HoldfastError("the program ends", "CANCELLED")));
     try {
+      for (const release of beginWait(this.request)) await release;
       while (this.#leftMs && !this.#turn.signal.aborted) {
         await pause(Math.min(this.#leftMs, MAX_LOCAL_PAUSE_MS), this.#turn.signal);
       }
@@ -117,6 +125,7 @@ export class Acquire {
       throw error;
     } finally {
       forget(this.request);
+      endWait(this.request);
       signal?.removeEventListener("abort", cancel);
       queue.splice(queue.indexOf(this), 1);
       queue.slice(0, MAX_WAITS_PER_LOCK).forEach((it) => it.#turn.abort());
@@ -195,7 +204,8 @@ export class Acquire {
     this.request.tag = undefined; // this process was frozen or cut off, and has lost its place
   }
 
-  #refusal({ reason, holder, capacity, name = this.request.title }: NonNullable<Body["notGranted"]>): HoldfastError {
+  #refusal({ reason, holder, capacity, name: ofSet }: NonNullable<Body["notGranted"]>): HoldfastError {
+    const name = holder?.name || ofSet || this.request.title;
     if (reason === "HELD") {
       this.#holder = holder?.ownerLabel ?? "";
       if (this.options.waitMs !== 0) return this.#timedOut();

@@ -1,11 +1,13 @@
 // The client.
 import { setMaxListeners } from "node:events";
 import { Acquire, MAX_TTL_MS, Waits, checkOptions, type LockOptions } from "./acquire.js";
-import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, finished, millis } from "./errors.js";
+import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
 import { Held } from "./held.js";
+import { trackTasks } from "./kept.js";
 import { Lease, Leases } from "./leases.js";
-import { Nodes, type Answer, type Body, type Settings } from "./nodes.js";
+import { Nodes, type Answer, type Body, type Settings, type Transport } from "./nodes.js";
 import { warn } from "./request.js";
+import { checkResult, checkWork } from "./work.js";
 
 export interface Leader {
   value: string;
@@ -44,16 +46,17 @@ export function connect(endpoints: string | readonly string[] = [], settings: Se
 
 /** Takes locks. */
 export class Client implements AsyncDisposable {
-  readonly #nodes: Nodes;
+  readonly #nodes: Transport;
   readonly #leases: Leases;
   readonly #waits = new Waits();
   readonly #calls = new Map<Acquire, Promise<unknown>>();
   readonly #closed = new AbortController();
 
   /** @internal */
-  constructor(nodes: Nodes) {
+  constructor(nodes: Transport, leases = new Leases(nodes)) {
     this.#nodes = nodes;
-    this.#leases = new Leases(nodes);
+    this.#leases = leases;
+    trackTasks();
     setMaxListeners(0, this.#closed.signal);
   }
 
@@ -148,14 +151,14 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Ends all waits, and reports all locks as lost. It frees no lock, because work can still rely on it. The end of its
-   * block or `release` does that, or it expires.
+   * Ends all waits, reports all locks as lost, and releases them. A running block keeps its lock until it ends, and a
+   * `lease` until it expires.
    */
   async close(): Promise<void> {
     this.#closed.abort(new HoldfastError("the client is closed", "CANCELLED"));
     this.#calls.forEach((_, acquire) => acquire.cancel(this.#closed.signal.reason));
-    this.#leases.open.forEach((it) => it.lose("the client was closed"));
-    await Promise.allSettled(this.#calls.values());
+    this.#leases.open.forEach((it) => it.close());
+    await Promise.allSettled([...this.#calls.values(), ...this.#leases.releases]);
     this.#nodes.route.close();
   }
 
@@ -168,8 +171,8 @@ export class Client implements AsyncDisposable {
   }
 
   #hold(names: readonly string[], options: LockOptions): Promise<Lease> {
-    return this.#acquire(names, options, ({ request, progressWithinMs }, grant) => {
-      const lease = new Lease(this.#leases, request, grant, progressWithinMs);
+    return this.#acquire(names, options, ({ request, limits }, grant) => {
+      const lease = new Lease(this.#leases, request, grant, limits);
       this.#leases.add(lease);
       return lease;
     });
@@ -189,6 +192,7 @@ function blockArguments<T>(name: Names, second: LockOptions | Work<T>, third?: W
   if (typeof work !== "function") {
     throw new InvalidArgument("the work must come last, as in withLock(name, options, async (held) => …)");
   }
+  checkWork(work);
   return [Array.isArray(name) ? nameList(name) : [name as string], options, work] as const;
 }
 
@@ -196,7 +200,7 @@ async function runBlock<T>(lease: Lease, work: Work<T>): Promise<T> {
   let result: T;
   try {
     lease.enter();
-    result = finished(await work(new Held(lease)));
+    result = checkResult(await work(new Held(lease)));
   } catch (error) {
     await lease.release().catch(() => {}); // the error of the work is the cause
     throw error;

@@ -20,7 +20,12 @@ export class HoldfastError extends Error {
 export class NotAcquired extends HoldfastError {}
 
 /** The lease has ended, so another client can have the lock. Stop the work. */
-export class LockLost extends HoldfastError {}
+export class LockLost extends HoldfastError {
+  /** A guard refuses a hold that has ended with an error that is both a `StaleToken` and a `LockLost`. */
+  static [Symbol.hasInstance](error: unknown): boolean {
+    return super[Symbol.hasInstance](error) || (this === LockLost && error instanceof HoldEnded);
+  }
+}
 
 /** No node with a majority has answered in time. A lock that was granted unnoticed expires after its TTL. */
 export class Unavailable extends HoldfastError {}
@@ -34,8 +39,28 @@ export class InvalidArgument extends HoldfastError {}
 /** The program uses a lock in a way that would not protect its work. The message shows the right form. */
 export class UsageError extends HoldfastError {}
 
-/** A guard has refused a write, because the resource has seen a newer token. Stop the work. */
-export class StaleToken extends HoldfastError {}
+/** A guard has refused a write, because the resource has seen a newer token or the hold has ended. Stop the work. */
+export class StaleToken extends HoldfastError {
+  /** The token that was refused. */
+  declare readonly token?: bigint;
+  /** The newest token that the resource has seen. It is absent if the guard does not know it. */
+  declare readonly newest?: bigint;
+
+  constructor(message: string, reason?: string, mayHaveHappened?: boolean, token?: bigint, newest?: bigint) {
+    super(message, reason, mayHaveHappened);
+    // They are not enumerable, because a logger that calls JSON.stringify would fail on a bigint.
+    if (token !== undefined) Object.defineProperty(this, "token", { value: token });
+    if (newest !== undefined) Object.defineProperty(this, "newest", { value: newest });
+  }
+}
+
+/** @internal A guard was given a hold that is lost or released. */
+export class HoldEnded extends StaleToken {
+  constructor(message: string, token: bigint) {
+    super(message, "LOST", false, token);
+    this.name = "StaleToken";
+  }
+}
 
 /** No row matches the condition of a fenced update. */
 export class RowMissing extends HoldfastError {}
@@ -54,15 +79,5 @@ export function millis(field: string, value: unknown, least: number, most: numbe
   if (typeof value === "number" && value >= least && value <= most) return value;
   throw new InvalidArgument(
     `${field} is ${inspect(value)}; it must be a number of milliseconds from ${least} to ${most}`,
-  );
-}
-
-/** @internal Returns the result of some work, unless it is a generator, whose body has not run yet. */
-export function finished<T>(result: T): T {
-  const it = result as Partial<Generator> | null | undefined;
-  if (typeof it?.next !== "function" || typeof it.return !== "function") return result;
-  throw new UsageError(
-    "the work has returned a generator, whose body would run unprotected; read it to its end inside the work, or write" +
-      " `await using held = await locks.lock(name)` inside the generator",
   );
 }

@@ -1,13 +1,19 @@
-// Ends the waits of a process that exits or gets a signal. It never frees a held lock: threads of Node.js and child
-// processes can continue its work, and no list of them is complete.
+// Ends the waits of a process that exits or gets a signal. An exit also releases the grants that no block has entered,
+// unless their work can continue. A signal releases none: a listener would keep it from ending synchronous work.
 import { constants } from "node:os";
 import { Worker } from "node:worker_threads";
-import type { Nodes } from "./nodes.js";
+import { Nodes, type Transport } from "./nodes.js";
 import { warn, type Request } from "./request.js";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const MAX_EXIT_MS = 15_000;
 const open = new Map<Request, { nodes: Nodes; cancel: () => void }>();
+const grants = new Map<Request, { nodes: Nodes; end: () => string | undefined }>();
+/** The active resources that continue beside the listeners of the exit: child processes and file operations. */
+const STILL_WORKING = /^(ProcessWrap|FSReq)/;
+/** Node.js has no list of its threads. */
+const threads = new Set<Worker>();
+process.on("worker", (thread) => threads.add(thread.once("exit", () => threads.delete(thread))));
 
 /** The program of the thread. It is a text, because a bundler would leave out a file and rewrite a function. */
 const ABANDON = `
@@ -28,9 +34,10 @@ async function call(client, path, body) {
 }
 async function abandonAll(client) {
   for (let it; (it = client.requests.pop()); ) {
-    const answer = await call(client, it.path + "/give-up", { ...it.subject, tag: it.tag });
+    const { path, subject, tag, token } = it;
+    const answer = token ? { granted: { token } } : await call(client, path + "/give-up", { ...subject, tag });
     if (!answer) return;
-    if (answer.granted) await call(client, it.path + "/release", { ...it.subject, token: answer.granted.token });
+    if (answer.granted && !(await call(client, path + "/release", { ...subject, token: answer.granted.token }))) return;
   }
 }
 Promise.allSettled(clients.flatMap((it) => Array.from({ length: 8 }, () => abandonAll(it)))).then(() => {
@@ -38,24 +45,42 @@ Promise.allSettled(clients.flatMap((it) => Array.from({ length: 8 }, () => aband
   Atomics.notify(done, 0);
 });`;
 
-/** Another thread sends the requests. The waits end first, so none takes a grant that is being returned. */
+/** The waits end first, so none takes a grant that is being returned. */
 function abandonNow(): void {
   const all = [...open];
   open.clear();
   listen("off");
   all.forEach(([, it]) => it.cancel());
+  sendNow(all.filter(([request]) => request.tag).map(([request, { nodes }]) => ({ nodes, request })));
+}
+
+function releaseNow(): void {
+  if (threads.size > 0 || process.getActiveResourcesInfo().some((it) => STILL_WORKING.test(it))) return;
+  const all = [...grants].map(([request, { nodes, end }]) => ({ nodes, request, token: end() }));
+  all.forEach((it) => it.token && forgetGrant(it.request));
+  sendNow(all.filter((it) => it.token));
+}
+
+function onNormalEnd(): void {
+  threads.clear(); // the program does not wait for the remaining ones, such as that of a logger
+  process.off("exit", releaseNow).on("exit", releaseNow); // the other listeners can still rely on a lock
+}
+
+/** Another thread sends the requests, because the event loop of this one has ended. */
+function sendNow(all: { nodes: Nodes; request: Request; token?: string }[]): void {
+  if (all.length === 0) return;
   try {
-    const clients = [...new Set(all.map(([, it]) => it.nodes))].map((nodes) => ({
+    const clients = [...new Set(all.map((it) => it.nodes))].map((nodes) => ({
       apis: nodes.urls.map((_, i) => nodes.apiOf(nodes.route.node + i)),
       headers: nodes.headers(),
       tls: nodes.tls,
-      requests: all.filter(([request, it]) => it.nodes === nodes && request.tag).map(([request]) => request),
+      requests: all.filter((it) => it.nodes === nodes).map(({ request, token }) => ({ ...request, token })),
     }));
     const done = new Int32Array(new SharedArrayBuffer(4));
     new Worker(ABANDON, { eval: true, execArgv: [], env: {}, workerData: { clients, done } }).unref();
     Atomics.wait(done, 0, 0, MAX_EXIT_MS);
   } catch (error) {
-    warn(`The waiting requests stay in their queues until they expire: ${String(error)}`);
+    warn(`The locks and the waiting requests of this program stay until they expire: ${String(error)}`);
   }
 }
 
@@ -81,7 +106,8 @@ function listen(method: "prependListener" | "off"): void {
   SIGNALS.forEach((signal) => emitter[method](signal, onSignal));
 }
 
-export function abandonAtExit(request: Request, nodes: Nodes, cancel: () => void): void {
+export function abandonAtExit(request: Request, nodes: Transport, cancel: () => void): void {
+  if (!(nodes instanceof Nodes)) return;
   if (open.size === 0) listen("prependListener");
   open.set(request, { nodes, cancel });
 }
@@ -89,4 +115,15 @@ export function abandonAtExit(request: Request, nodes: Nodes, cancel: () => void
 /** Stops listening at once, because a listener would keep signals from ending the synchronous work that follows. */
 export function forget(request: Request): void {
   if (open.delete(request) && open.size === 0) listen("off");
+}
+
+/** `end` tells the program and returns the token, or returns nothing if the lock must stay. */
+export function releaseAtExit(request: Request, nodes: Transport, end: () => string | undefined): void {
+  if (!(nodes instanceof Nodes)) return; // a cluster in memory ends with the process
+  if (grants.size === 0) process.on("exit", releaseNow).on("beforeExit", onNormalEnd);
+  grants.set(request, { nodes, end });
+}
+
+export function forgetGrant(request: Request): void {
+  if (grants.delete(request) && grants.size === 0) process.off("exit", releaseNow).off("beforeExit", onNormalEnd);
 }

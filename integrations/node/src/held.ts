@@ -2,6 +2,8 @@
 import type { LockLost } from "./errors.js";
 import type { Lease, Notice } from "./leases.js";
 
+const dropped = new FinalizationRegistry<Lease>((lease) => lease.onDropped());
+
 /** One grant of a lock, which is renewed until it is released or lost. One block can use it. */
 export class Held implements AsyncDisposable {
   readonly name: string;
@@ -17,11 +19,17 @@ export class Held implements AsyncDisposable {
     this.names = [...lease.request.names];
     this.token = BigInt(lease.token);
     this.#lease = lease;
+    dropped.register(this, lease);
+  }
+
+  /** @internal */
+  static leaseOf(held: unknown): Lease | undefined {
+    return typeof held === "object" && held !== null && #lease in held ? held.#lease : undefined;
   }
 
   /** Whether the lease is certainly still running. Reads the clock, so it is right after a blocked event loop too. */
   get isHeld(): boolean {
-    return this.#lease.isLive();
+    return this.#lease.isHeld();
   }
 
   /** The time for which the lock is certainly held if no further renewal succeeds. */
@@ -62,7 +70,10 @@ export class Held implements AsyncDisposable {
     this.#lease.progressedAt = performance.now();
   }
 
-  /** Releases the lock, and throws `LockLost` if it was lost before. If no node answers, the lease expires. */
+  /**
+   * Releases the lock, and throws `LockLost` if it was lost before. If no node answers, the lease expires. If a fenced
+   * write is not committed yet, the call returns at once, and the release is sent at the end of that transaction.
+   */
   release(): Promise<void> {
     return this.#lease.release();
   }
@@ -70,7 +81,6 @@ export class Held implements AsyncDisposable {
   /** `await using` reads this property before its block starts, which is the moment to refuse a used or lost lock. */
   get [Symbol.asyncDispose](): () => Promise<void> {
     if (!(#lease in this)) return Held.prototype.release; // a tool inspects the prototype
-    this.#lease.enter();
-    return () => this.release();
+    return this.#lease.disposer();
   }
 }

@@ -12,7 +12,9 @@ export {
   Unavailable,
   UsageError,
 } from "./errors.js";
-export { fencedTransaction, fencedUpdate, type Database, type FencedTransaction, type FencedUpdate } from "./guard.js";
+export { fencedTransaction, present, type FencedTransaction } from "./guard/transaction.js";
+export type { Connection, Database, Handle, Transaction } from "./guard/types.js";
+export { fencedUpdate, type FencedUpdate } from "./guard/update.js";
 export { Held } from "./held.js";
 export type { Notice } from "./leases.js";
 export type { Settings } from "./nodes.js";

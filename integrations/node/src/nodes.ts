@@ -23,6 +23,7 @@ export interface Settings {
 }
 
 export interface Hold {
+  name?: string;
   token: string;
   ownerLabel?: string;
   terms?: { value?: string };
@@ -66,12 +67,29 @@ export interface Answer {
   clusterId: string;
 }
 
-interface Limits {
+export interface Limits {
   /** How long the call looks for a working node. */
   timeoutMs?: number;
   /** How long it waits for one node. */
   attemptMs?: number;
   signal?: AbortSignal;
+}
+
+/** @internal How a client reaches its cluster: over HTTP, or in memory. */
+export interface Transport {
+  readonly settings: { timeoutMs: number };
+  readonly clusterId: string;
+  readonly route: Pick<Route, "close">;
+  newRoute(): Transport["route"];
+  call(path: string, body: object | null, limits?: Limits, route?: Transport["route"]): Promise<Answer>;
+  recentLeaseTime(): string | undefined;
+  askLeaseTime(signal: AbortSignal): Promise<string>;
+  awaitEvent(name: string, afterIndex: string, signal: AbortSignal): Promise<void>;
+}
+
+/** @internal */
+export function readClocks(): Answer["sent"] {
+  return { monotonic: performance.now(), wall: Date.now(), uptime: uptime() * 1000 };
 }
 
 const LAST_OPINION_MS = 500; // for the id of a node, after most addresses have agreed
@@ -147,7 +165,7 @@ export class Route {
 }
 
 /** @internal */
-export class Nodes {
+export class Nodes implements Transport {
   readonly urls: URL[];
   readonly settings: Required<Settings>;
   readonly tls: { ca?: string; cert?: string; key?: string };
@@ -214,7 +232,7 @@ export class Nodes {
   }
 
   async #attempt(route: Route, node: number, path: string, data: object | null, ms: number, signal?: AbortSignal) {
-    const sent = { monotonic: performance.now(), wall: Date.now(), uptime: uptime() * 1000 };
+    const sent = readClocks();
     const { status, body } = await this.#exchange(route, node, path, data, ms, signal);
     if (status !== 200) throw this.#failure(route, node, status, body);
     // The success of another service must not count as a renewal.

@@ -1,11 +1,21 @@
 // The request for one lock or several, and how to end it.
 import { randomBytes } from "node:crypto";
-import type { Body, Nodes } from "./nodes.js";
+import type { Body, Transport } from "./nodes.js";
 import * as timing from "./timing.js";
 
 export const newId = (): string => randomBytes(16).toString("base64");
 
 export const warn = (message: string): void => process.emitWarning(message, "HoldfastWarning");
+
+const MAX_WARNINGS = 1000;
+const warned = new Set<string>();
+
+/** Warns of a form in the program, which would otherwise repeat its warning at each call. */
+export function warnOnce(message: string): void {
+  if (warned.has(message) || warned.size >= MAX_WARNINGS) return;
+  warned.add(message);
+  warn(message);
+}
 
 /** It has an owner of its own, and all its retries have the same tag. */
 export class Request {
@@ -14,6 +24,8 @@ export class Request {
   readonly path: string;
   readonly subject: object;
   tag?: { id: string; issuedAt: string };
+  /** Whether it is granted and being renewed. */
+  isHeld = false;
 
   constructor(
     readonly names: readonly string[],
@@ -26,7 +38,7 @@ export class Request {
 }
 
 /** Sends a request that ends a hold or a wait. If it fails, the lease ends it a little later. */
-async function tryCall(nodes: Nodes, verb: string, request: Request, fields: object): Promise<Body> {
+async function tryCall(nodes: Transport, verb: string, request: Request, fields: object): Promise<Body> {
   const timeoutMs = timing.releaseTime(request.ttlMs, nodes.settings.timeoutMs);
   try {
     return (await nodes.call(`${request.path}/${verb}`, { ...request.subject, ...fields }, { timeoutMs })).body;
@@ -37,13 +49,13 @@ async function tryCall(nodes: Nodes, verb: string, request: Request, fields: obj
 }
 
 /** Returns false if the cluster says that the lock was no longer held. */
-export async function release(nodes: Nodes, request: Request, token: string): Promise<boolean> {
+export async function release(nodes: Transport, request: Request, token: string): Promise<boolean> {
   const tag = { id: newId(), issuedAt: nodes.recentLeaseTime() };
   return !(await tryCall(nodes, "release", request, { token, tag })).notHeld;
 }
 
 /** Leaves the queue, and releases the lock if it was granted. */
-export async function abandon(nodes: Nodes, request: Request): Promise<void> {
+export async function abandon(nodes: Transport, request: Request): Promise<void> {
   const granted = request.tag && (await tryCall(nodes, "give-up", request, { tag: request.tag })).granted;
   if (granted) await release(nodes, request, granted.token);
 }

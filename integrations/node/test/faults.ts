@@ -30,29 +30,61 @@ async function scripted(answer: (request: IncomingMessage, body: string) => [num
 async function holder(code: string, endpoint = node(200, GRANT)): Promise<string> {
   const program = `import { connect } from "holdfast";
     const locks = connect("${await endpoint}", { timeoutMs: 60_000 });
-    await locks.lock("a", { ttlMs: 600_000 });
+    const first = await locks.lock("a", { ttlMs: 600_000 });
     const second = locks.lock("b", { ttlMs: 600_000 });
-    setTimeout(() => process.exit(1), 30_000);
+    const timer = setTimeout(() => process.exit(1), 30_000);
     ${code}`;
-  const child = spawn(process.execPath, ["--input-type=module", "-e", program]);
+  const child = spawn(process.execPath, ["--expose-gc", "--input-type=module", "-e", program]);
   const [output, [exitCode, signal]] = await Promise.all([text(child.stdout), once(child, "exit")]);
   return `${output}${signal ?? exitCode}`;
 }
 
-test("no end of the program frees a held lock, and each leaves the queues", async () => {
-  for (const code of ["process.exit()", `throw new Error("failed")`, `process.emit("SIGTERM", "SIGTERM")`]) {
-    const calls: string[] = [];
-    const endpoint = scripted((request, body) => {
-      const [action, { name }] = [request.url!.split("/").pop(), JSON.parse(body || "{}") as { name?: string }];
-      calls.push(`${action} ${name}`);
-      return [200, name === "b" ? { header: {}, queued: {} } : GRANT];
-    });
-    await holder(`await fetch("http://${await endpoint}/asked").then((it) => it.text()); ${code}`, endpoint);
-    assert.deepEqual(
-      calls.filter((it) => /^(give-up|release)/.test(it)),
-      ["give-up b"],
-    );
+/** Runs a program whose request for "b" is never granted. Returns the requests that have ended holds and waits. */
+async function endings(code: string): Promise<string[]> {
+  const calls: string[] = [];
+  const endpoint = scripted((request, body) => {
+    const [action, { name }] = [request.url!.split("/").pop(), JSON.parse(body || "{}") as { name?: string }];
+    calls.push(`${action} ${name}`);
+    return [200, name === "b" ? { header: {}, queued: {} } : GRANT];
+  });
+  await holder(`await fetch("http://${await endpoint}/asked").then((it) => it.text()); ${code}`, endpoint);
+  return calls.filter((it) => /^(give-up|release)/.test(it));
+}
+
+test("an exit releases the grants that no block has entered, and leaves the queues", async () => {
+  for (const code of [
+    "process.exit()",
+    `throw new Error("failed")`,
+    `await locks.withLock("c", () => process.exit())`,
+  ]) {
+    assert.deepEqual(await endings(code), ["give-up b", "release a"], code);
   }
+});
+
+test("a signal frees no lock, nor does an exit while a child process or a thread can work", async () => {
+  const child = `(await import("node:child_process")).spawn("cat")`;
+  const thread = `const { Worker } = await import("node:worker_threads");
+    await new Promise((online) => new Worker("setInterval(() => {}, 100)", { eval: true }).on("online", online))`;
+  for (const code of [`process.emit("SIGTERM", "SIGTERM")`, `${child}; process.exit()`, `${thread}; process.exit()`]) {
+    assert.deepEqual(await endings(code), ["give-up b"], code);
+  }
+});
+
+test("a later listener of the exit sees that a lock is released", async () => {
+  const code = `process.on("exit", () => console.log(String(first.isHeld))); process.exit()`;
+  assert.equal(await holder(code), "false\n0");
+});
+
+test("after a normal end, all listeners of the exit can rely on a lock", async () => {
+  const code = `timer.unref(); process.on("exit", () => console.log(String(first.isHeld)))`;
+  assert.equal(await holder(code), "true\n0");
+});
+
+test("a grant that was dropped causes a warning", async () => {
+  const code = `process.on("warning", (it) => it.message.startsWith("c is renewed") && process.exit(7));
+    await Promise.race([locks.lock("c", { ttlMs: 600_000 }), null]);
+    setInterval(() => first.isHeld && gc(), 20)`;
+  assert.equal(await holder(code), "7");
 });
 
 test("a program that continues after its exit event gets no grant that was returned", async () => {

@@ -1,11 +1,15 @@
 // ClientRuntimesIT runs this with Jest, in a project that has installed the package.
 /* global require, test, expect */
 /* eslint-disable @typescript-eslint/no-require-imports */
-const { connect, NotAcquired } = require("holdfast");
+const { connect, LockLost, NotAcquired } = require("holdfast");
+const { InMemoryCluster } = require("holdfast/testing");
 
-test("a lock excludes others until its work ends", async () => {
+test("a lock excludes others until its work ends, and a test can expire one in memory", async () => {
   const locks = connect([], { timeoutMs: 60_000 });
   await locks.withLock("jest", () => expect(locks.lock("jest", { waitMs: 0 })).rejects.toThrow(NotAcquired));
   expect(await locks.get("jest")).toBeNull();
   await locks.close();
+
+  const cluster = new InMemoryCluster();
+  await expect(cluster.connect().withLock("jest", () => cluster.expire("jest"))).rejects.toThrow(LockLost);
 }, 120_000);

@@ -1,0 +1,64 @@
+import { inspect } from "node:util";
+import { HoldEnded, InvalidArgument, StaleToken } from "../errors.js";
+import { Held } from "../held.js";
+import type { Lease } from "../leases.js";
+import { warnOnce } from "../request.js";
+import type { Link } from "./types.js";
+
+/** @internal The hold or the bare token that a guard was given. */
+export class Fence {
+  readonly token: bigint;
+  readonly #lease?: Lease;
+
+  constructor(held: Held | bigint) {
+    const token: unknown = typeof held === "object" ? held?.token : held;
+    if (typeof token !== "bigint" || token <= 0) {
+      throw new InvalidArgument(`held is ${inspect(held)}; it must be a held lock, or its token as a bigint`);
+    }
+    this.token = token;
+    this.#lease = Held.leaseOf(held);
+  }
+
+  /** Throws if the hold is known to have ended. */
+  check(resource: string): void {
+    if (!this.#lease || this.#lease.isHeld()) return;
+    const { message } = this.#lease.ended.signal.reason as Error;
+    throw new HoldEnded(`the write to ${resource} was refused: ${message}`, this.token);
+  }
+
+  /** Checks the hold and sends a write. If it is accepted, the lock lasts until the end of its transaction. */
+  async write<T>(link: Link, resource: string, send: () => Promise<T>, isAccepted: (result: T) => boolean): Promise<T> {
+    if (this.#lease && !link.onEnd && (await link.isInTransaction())) {
+      warnOnce(
+        `The write to ${resource} is in a transaction whose end the guard cannot see, so the lock can be released` +
+          " while that transaction is still open. Pass the client of pg itself, or commit before the release",
+      );
+    }
+    this.check(resource);
+    const onEnd = this.#lease?.beginWrite() ?? (() => {});
+    let isPending = false;
+    try {
+      const result = await send();
+      if (link.onEnd && isAccepted(result)) {
+        link.onEnd(onEnd);
+        isPending = true;
+      }
+      return result;
+    } finally {
+      if (!isPending) onEnd();
+    }
+  }
+
+  refusal(resource: string, newest: bigint): StaleToken {
+    const { token } = this;
+    const cause =
+      newest === token ? "has claimed it or has written already" : `is stale, and the newest one is ${newest}`;
+    return new StaleToken(
+      `the write to ${resource} was refused: token ${token} ${cause}`,
+      "STALE",
+      false,
+      token,
+      newest,
+    );
+  }
+}

@@ -1,0 +1,175 @@
+// Adapts the pools and clients of `pg`, and wrappers of their `query`.
+import { HoldfastError, UsageError } from "../errors.js";
+import { TransactionState } from "./state.js";
+import type { Adapter, Database, Link } from "./types.js";
+
+interface Client extends Database, NodeJS.EventEmitter {
+  /** Emits the messages of the server. The native client has none. */
+  connection?: NodeJS.EventEmitter;
+  readyForQuery?: boolean;
+}
+
+interface Pool extends Database {
+  totalCount: number;
+  connect(): Promise<Client & { release(isBroken: boolean): void }>;
+}
+
+const states = new WeakMap<Client, TransactionState>();
+const provenWrappers = new WeakSet<Database>();
+const nesting = new WeakSet<object>();
+let savepoints = 0;
+
+/** @internal */
+export function adaptPg(handle: object): Adapter | undefined {
+  if (!("query" in handle && "connect" in handle)) return undefined;
+  if ("totalCount" in handle) return adaptPool(handle as Pool);
+  if (!("connectionParameters" in handle && "on" in handle)) return undefined;
+  const client = handle as unknown as Client;
+  return {
+    kind: "connection",
+    joined: client,
+    borrow: (use) => use(linkOf(client)),
+    begin: (work) => inTransaction(client, work, () => {}),
+  };
+}
+
+/** @internal Accepts an object with `query` only after a read has shown that its results are those of `pg`. */
+export function adaptWrapper(wrapper: Database, refusal: () => Error): Adapter {
+  return {
+    kind: "wrapper",
+    async borrow(use) {
+      if (!provenWrappers.has(wrapper)) {
+        const result = await wrapper.query("SELECT 1 AS holdfast", []);
+        const row = result?.rows?.[0] as { holdfast?: unknown } | undefined;
+        if (result?.rowCount !== 1 || row?.holdfast === undefined) throw refusal();
+        provenWrappers.add(wrapper);
+      }
+      return use(plainLink(wrapper));
+    },
+  };
+}
+
+function adaptPool(pool: Pool): Adapter {
+  async function lend<T>(use: (client: Client, onBroken: () => void) => Promise<T>): Promise<T> {
+    const client = await pool.connect();
+    let isBroken = false;
+    const onBroken = () => void (isBroken = true);
+    client.on("error", onBroken); // without a listener, the error of a lent connection ends the process
+    try {
+      return await use(client, onBroken);
+    } finally {
+      client.release(isBroken);
+      client.off("error", onBroken);
+    }
+  }
+  return {
+    kind: "pool",
+    borrow: (use) =>
+      lend((client, onBroken) =>
+        use(linkOf(client)).catch((error: { severity?: string }) => {
+          // After a timeout of the client or a fatal error, the connection is not fit for the next user.
+          if (!(error instanceof HoldfastError) && error.severity !== "ERROR") onBroken();
+          throw error;
+        }),
+      ),
+    begin: (work) => lend((client, onBroken) => inTransaction(client, work, onBroken)),
+  };
+}
+
+async function inTransaction<T>(client: Client, work: (client: Client) => Promise<T>, onBroken: () => void) {
+  try {
+    await client.query("BEGIN");
+    const result = await work(client);
+    if ((await client.query("COMMIT")).command !== "COMMIT") throw rolledBack();
+    return result;
+  } catch (error) {
+    await client.query("ROLLBACK").catch(onBroken);
+    throw error;
+  }
+}
+
+/** @internal */
+export function rolledBack(): UsageError {
+  return new UsageError("the transaction was rolled back, because the work has ignored the error of a statement");
+}
+
+function plainLink(database: Database): Link {
+  return {
+    dialect: "postgresql",
+    connection: database,
+    async execute(sql, values) {
+      const { rows, rowCount } = await database.query(sql, values);
+      return { rows: rows as Record<string, unknown>[], rowCount: rowCount ?? 0 };
+    },
+    // The two times are equal only in the first statement of a transaction.
+    isInTransaction: async () =>
+      (await database.query("SELECT 1 WHERE transaction_timestamp() <> statement_timestamp()", [])).rowCount === 1,
+  };
+}
+
+function linkOf(client: Client): Link {
+  if (!client.connection?.prependListener) return plainLink(client);
+  const state = states.get(client) ?? observe(client, client.connection);
+  return {
+    ...plainLink(client),
+    async isInTransaction() {
+      // The answer to an empty statement has the state after all statements that were sent before it.
+      if (state.isOpen === undefined || !client.readyForQuery) await client.query(";");
+      return state.isOpen === true;
+    },
+    onEnd: (callback) => state.onEnd(callback),
+  };
+}
+
+/** PostgreSQL ends each answer with the state of the transaction, which is "I" outside of one. */
+function observe(client: Client, messages: NodeJS.EventEmitter): TransactionState {
+  const state = new TransactionState();
+  messages.prependListener("readyForQuery", ({ status }: { status: string }) => state.report(status !== "I"));
+  messages.once("end", () => state.report(false));
+  states.set(client, state);
+  return state;
+}
+
+/** @internal */
+export function newSavepoint(): string {
+  return `holdfast_${++savepoints}`;
+}
+
+/**
+ * @internal Turns a transaction that the work begins on the connection into a savepoint, as in
+ * `drizzle(sql).transaction(…)`. PostgreSQL would ignore its `BEGIN`, and its `COMMIT` would end the fenced one.
+ */
+export async function withNestedTransactions<T>(link: Link, work: () => T | Promise<T>): Promise<T> {
+  const client = link.connection as { query?: (statement: unknown, ...rest: unknown[]) => unknown };
+  if (!states.has(client as Client) || nesting.has(client)) return work();
+  const [query, wasOwn, open] = [client.query!, Object.hasOwn(client, "query"), [] as string[]];
+  function translate(text: string): string {
+    const verb = /^\s*(begin|start transaction|commit|rollback)[\s;]*$/i.exec(text)?.[1]?.toLowerCase();
+    if (verb === "commit") return open.length > 0 ? `RELEASE SAVEPOINT ${open.pop()}` : text;
+    if (verb === "rollback") return open.length > 0 ? `ROLLBACK TO SAVEPOINT ${open.pop()}` : text;
+    if (!verb) return text;
+    open.push(newSavepoint());
+    return `SAVEPOINT ${open.at(-1)}`;
+  }
+  let isRestored = false;
+  function restore(): void {
+    if (isRestored) return;
+    isRestored = true;
+    nesting.delete(client);
+    if (wasOwn) client.query = query;
+    else delete client.query;
+  }
+  nesting.add(client);
+  client.query = (statement, ...rest) => {
+    if (typeof statement === "string") return query.call(client, translate(statement), ...rest);
+    const given = (statement as { text?: string } | undefined)?.text;
+    const text = given && translate(given);
+    return query.call(client, text === given ? statement : { ...(statement as object), text }, ...rest);
+  };
+  link.onEnd!(restore); // the work can end the transaction and return the connection to its pool
+  try {
+    return await work();
+  } finally {
+    restore();
+  }
+}

@@ -1,0 +1,63 @@
+// What only the guards for Node.js have, with MariaDB at MYSQL_URL. GuardScenariosIT has the common rules.
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { fencedTransaction, fencedUpdate, present, type FencedUpdate, type Handle } from "holdfast";
+import { InMemoryCluster } from "holdfast/testing";
+import { createPool } from "mysql2";
+import mysql from "mysql2/promise";
+import { TOKEN } from "./support.js";
+
+const uri = process.env.MYSQL_URL!;
+const pool = createPool({ uri, supportBigNumbers: true });
+const query = async (sql: string) => (await pool.promise().query(sql))[0];
+const locks = new InMemoryCluster().connect();
+after(() => pool.promise().end());
+
+await query("CREATE TABLE `o``dd` (id int PRIMARY KEY, `select` text, stock bigint, last_fencing_token bigint)");
+await query("INSERT INTO `o``dd` (id, stock) VALUES (1, 5), (2, 5), (3, 5)");
+const update = (handle: Handle, token: Parameters<typeof fencedUpdate>[1], it: FencedUpdate) =>
+  fencedUpdate(handle, token, "o`dd", it);
+
+test("a pool with callbacks writes exact numbers, and an object is one value", async () => {
+  await update(pool, TOKEN, { set: { select: { stock: "?" } }, add: { stock: TOKEN }, where: { id: 1, select: null } });
+  await assert.rejects(update(pool, TOKEN, { where: { select: { select: 1 } } }), { name: "RowMissing" });
+  const expected = { select: '{"stock":"?"}', stock: String(TOKEN + 5n) };
+  assert.deepEqual(await query("SELECT `select`, stock FROM `o``dd` WHERE id = 1"), [expected]);
+});
+
+test("an unchanged row counts as written, whatever the options of the connection are", async (context) => {
+  const connection = await mysql.createConnection({ uri, flags: ["-FOUND_ROWS"], rowsAsArray: true, nestTables: true });
+  context.after(() => connection.end());
+  for (let i = 0; i < 2; i++) await update(connection, TOKEN, { set: { stock: 4 }, where: { id: 2 } });
+  await assert.rejects(update(connection, TOKEN - 1n, { where: { id: 2 } }), { name: "StaleToken", newest: TOKEN });
+});
+
+test("a column that loses a large token is reported", async (context) => {
+  const connection = await mysql.createConnection(uri);
+  context.after(() => connection.end());
+  await connection.query("SET sql_mode = ''");
+  await query("CREATE TABLE ints (state char(4), last_fencing_token int) SELECT 'new' AS state");
+  const write = fencedUpdate(connection, TOKEN, "ints", { set: { state: "paid" }, where: { state: "new" } });
+  await assert.rejects(write, { name: "UsageError", mayHaveHappened: true, message: /stored 2147483647/ });
+});
+
+test("a lock lasts until the transaction ends, not until a savepoint or a later transaction does", async (context) => {
+  const connection = await mysql.createConnection(uri);
+  context.after(() => connection.end());
+  await connection.query("SET autocommit = 0");
+  await locks.withLock("stock", (held) => update(connection, held, { add: { stock: -1 }, where: { id: 3 } }));
+  await connection.query("SAVEPOINT own");
+  await connection.query("ROLLBACK TO own");
+  assert.ok(await locks.get("stock"));
+  await connection.beginTransaction(); // commits the open one
+  assert.equal(await locks.get("stock"), null);
+});
+
+test("a token cannot be presented to MySQL", async () => {
+  const refusal = { name: "InvalidArgument", message: /use fencedUpdate/ };
+  await assert.rejects(
+    fencedTransaction(pool, TOKEN, () => assert.fail(), { resource: "a" }),
+    refusal,
+  );
+  await assert.rejects(present(pool.promise(), TOKEN, { resource: "a" }), refusal);
+});
