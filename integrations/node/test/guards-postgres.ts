@@ -275,6 +275,7 @@ test("a broken connection frees a lock that waits for its commit", async () => {
   await client.connect();
   await client.query("BEGIN");
   await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
+  assert.ok(await other.get(id));
   await client.end();
   await until(async () => (await other.get(id)) === null);
 });
