@@ -2,6 +2,7 @@ package io.holdfast.client;
 
 import com.google.errorprone.annotations.CheckReturnValue;
 import io.holdfast.client.internal.acquire.LockAcquirer;
+import io.holdfast.client.internal.lease.KeptLock;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -91,9 +92,10 @@ public final class AsyncCalls {
     /** Runs a call in another thread. If the future was cancelled meanwhile, {@code undo} gets the result. */
     private <R, T> CompletableFuture<T> call(Callable<R> call, Function<R, T> convert, Consumer<R> undo) {
         Call<T> future = new Call<>();
+        Callable<R> forCaller = KeptLock.onBehalfOfThisThread(call);
         FutureTask<Void> task = new FutureTask<>(() -> {
             try {
-                R result = call.call();
+                R result = forCaller.call();
                 if (!future.complete(convert.apply(result))) {
                     undo.accept(result);
                 }

@@ -2,6 +2,8 @@ package io.holdfast.client;
 
 import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
+import io.holdfast.guard.FencingHold;
+import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -13,19 +15,29 @@ import java.util.Optional;
  * {@code sent} is the time at which the request was <em>sent</em>. So the deadline passes before the cluster can grant
  * the lock to another client, if the rates of the clocks differ by less than the drift.
  */
-public final class Grant {
+public final class Grant implements FencingHold {
     private final Holder hold;
     private final LocalHold local;
     private final List<LocalHold> set;
     private final LocalLease lease;
+    private final UncommittedWrites writes;
+
+    // Set if the application has closed the lock, and the release waits for a transaction.
+    private volatile boolean isClosed;
+
+    Grant(Holder hold, LocalHold local, List<LocalHold> set, LocalLease lease) {
+        this(hold, local, set, lease, new UncommittedWrites());
+    }
 
     /**
      * Creates a grant.
      *
      * @param set all holds that were granted together, including this one
      * @param lease the lease that came with the response
+     * @param writes the same for all grants of the set
      */
-    Grant(Holder hold, LocalHold local, List<LocalHold> set, LocalLease lease) {
+    Grant(Holder hold, LocalHold local, List<LocalHold> set, LocalLease lease, UncommittedWrites writes) {
+        this.writes = writes;
         this.hold = hold;
         this.local = local;
         this.set = set;
@@ -35,6 +47,20 @@ public final class Grant {
     /** Ends the grant because it is about to be released. A late response to a renewal does not change that. */
     void end() {
         local.release();
+    }
+
+    /** Ends the grant for the application, while the client still renews it. */
+    void close() {
+        isClosed = true;
+    }
+
+    /** {@return whether the client may rely on the lock, even if the application has closed it} */
+    boolean isValid() {
+        return local.isHeld(lease);
+    }
+
+    UncommittedWrites writes() {
+        return writes;
     }
 
     LocalHold local() {
@@ -64,6 +90,7 @@ public final class Grant {
      *
      * @return positive, and greater than the token of each earlier grant in the cluster
      */
+    @Override
     public long token() {
         return hold.token();
     }
@@ -107,6 +134,27 @@ public final class Grant {
      *     may have stood still
      */
     public boolean isHeld() {
-        return local.isHeld(lease);
+        return !isClosed && isValid();
+    }
+
+    /**
+     * Throws an exception unless the lock {@linkplain #isHeld is held}. Needs no network.
+     *
+     * @throws HoldfastException.LeaseLost if the lock was lost or released, or its deadline has passed
+     */
+    @Override
+    public void check() {
+        if (!isHeld()) {
+            throw new HoldfastException.LeaseLost(
+                    name(),
+                    token(),
+                    remaining().isZero() ? Loss.NOT_RENEWED : Loss.NOT_HELD,
+                    "it was released or lost, or its deadline has passed");
+        }
+    }
+
+    @Override
+    public Optional<UncommittedWrites> uncommittedWrites() {
+        return Optional.of(writes);
     }
 }

@@ -1,6 +1,9 @@
 package io.holdfast.client;
 
 import io.holdfast.client.internal.acquire.Uninterruptibly;
+import io.holdfast.client.internal.lease.KeptLock;
+import io.holdfast.guard.FencingHold;
+import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Then {@link #check} throws, {@link #isHeld} returns false, {@link #lostFuture} completes, and the client logs a
  * warning. Only the {@link #token} protects a resource from a late write.
  */
-public final class HeldLock implements AutoCloseable {
+public final class HeldLock implements AutoCloseable, FencingHold {
     private static final Logger LOG = LoggerFactory.getLogger(HeldLock.class);
 
     private final List<Grant> grants;
@@ -61,6 +64,7 @@ public final class HeldLock implements AutoCloseable {
      *
      * @return positive, and greater than the token of each earlier grant in the cluster
      */
+    @Override
     public long token() {
         return grants.get(0).token();
     }
@@ -96,6 +100,7 @@ public final class HeldLock implements AutoCloseable {
      *
      * @throws HoldfastException.LeaseLost if the lock was lost or closed, or its deadline has passed
      */
+    @Override
     public void check() {
         keepAlive.loss().ifPresent(lost -> {
             throw lost;
@@ -125,8 +130,17 @@ public final class HeldLock implements AutoCloseable {
         return keepAlive.noticeFuture();
     }
 
+    @Override
+    public Optional<UncommittedWrites> uncommittedWrites() {
+        return grants.get(0).uncommittedWrites();
+    }
+
     /**
      * Releases the lock. An interrupt does not stop this, and a second call does nothing.
+     *
+     * <p>If a guard was given this lock and has written in a transaction of Spring that is still open, the lock ends
+     * for the application now, but the client renews it until that transaction ends. If it is a transaction of plain
+     * JDBC or JPA, the client releases the lock and logs a warning.
      *
      * <p>If no node answers, the client logs a warning, and the lock becomes free when its lease expires. That is not
      * an error, because the work is done.
@@ -140,12 +154,26 @@ public final class HeldLock implements AutoCloseable {
         if (!isClosed.compareAndSet(false, true)) {
             return;
         }
+        UncommittedWrites writes = grants.get(0).writes();
+        if (isHeld()) {
+            if (!writes.reportingThreads().isEmpty()) {
+                grants.forEach(Grant::close);
+                keepAlive.stopInterrupts();
+                KeptLock.keep(grants.get(0).set(), writes, () -> end(false));
+                return;
+            }
+            KeptLock.warnIfUncommitted(grants.get(0).name(), writes);
+        }
+        end(throwsIfLost);
+    }
+
+    private void end(boolean throwsLoss) {
         keepAlive.close();
         // Closing the client frees no lock. So the work was protected if it has ended before the deadline.
         boolean isOnlyUnrenewed = keepAlive.isEndedByClient()
                 && !remaining().isZero()
                 && grants.get(0).lease().isValid();
-        boolean wasHeld = isHeld() || isOnlyUnrenewed;
+        boolean wasHeld = grants.stream().allMatch(Grant::isValid) || isOnlyUnrenewed;
         grants.forEach(Grant::end); // before the request is sent: from then on, another client can get the lock
         boolean isReleased = release(wasHeld);
         Optional<HoldfastException.LeaseLost> lost = isOnlyUnrenewed ? Optional.empty() : keepAlive.loss();
@@ -156,7 +184,7 @@ public final class HeldLock implements AutoCloseable {
                             : lost(Loss.NOT_RENEWED, "its deadline had passed"));
             LOG.warn("{}", lost.get().getMessage()); // an earlier loss was logged when it happened
         }
-        if (lost.isPresent() && throwsIfLost) {
+        if (lost.isPresent() && throwsLoss) {
             throw lost.get();
         }
     }

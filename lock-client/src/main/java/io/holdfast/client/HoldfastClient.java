@@ -7,11 +7,13 @@ import io.holdfast.client.internal.admin.ClusterSurvey;
 import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.lease.HoldRegistry;
+import io.holdfast.client.internal.lease.KeptLock;
 import io.holdfast.client.internal.lease.LeaseStream;
 import io.holdfast.client.internal.lease.Watchdog;
 import io.holdfast.client.internal.protocol.ResponseReader;
 import io.holdfast.client.spi.ClientClock;
 import io.holdfast.client.spi.ClientPorts;
+import io.holdfast.guard.UncommittedWrites;
 import io.holdfast.v1.GetLockResponse;
 import io.holdfast.v1.ListLocksResponse;
 import io.holdfast.v1.LockServiceGrpc;
@@ -255,14 +257,16 @@ public final class HoldfastClient implements AutoCloseable {
     }
 
     private static List<Grant> grants(LockAcquirer.Result.Granted granted) {
+        UncommittedWrites writes = new UncommittedWrites();
         return IntStream.range(0, granted.holds().size())
-                .mapToObj(i ->
-                        new Grant(granted.holds().get(i), granted.local().get(i), granted.local(), granted.lease()))
+                .mapToObj(i -> new Grant(
+                        granted.holds().get(i), granted.local().get(i), granted.local(), granted.lease(), writes))
                 .toList();
     }
 
     /**
-     * Releases a lock. {@link Grant#isHeld} returns false from now on, whatever the result is.
+     * Releases a lock. {@link Grant#isHeld} returns false from now on, whatever the result is. Logs a warning if a
+     * guard was given this grant, and the transaction of its write is still open.
      *
      * @param grant the grant
      * @return released, or that it was no longer held
@@ -270,6 +274,7 @@ public final class HoldfastClient implements AutoCloseable {
      * @throws InterruptedException if the thread is interrupted; the lock becomes free when its lease expires
      */
     public ReleaseResult release(Grant grant) throws InterruptedException {
+        KeptLock.warnIfUncommitted(grant.name(), grant.writes());
         grant.end(); // before the request is sent: from then on, another client can get the lock
         return release(grant.name(), grant.owner(), OptionalLong.of(grant.token()));
     }

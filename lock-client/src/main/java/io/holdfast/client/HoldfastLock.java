@@ -3,6 +3,8 @@ package io.holdfast.client;
 import com.google.errorprone.annotations.CheckReturnValue;
 import io.holdfast.client.internal.acquire.Uninterruptibly;
 import io.holdfast.client.spi.ClientClock;
+import io.holdfast.guard.FencingHold;
+import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +29,7 @@ import java.util.stream.Collectors;
  * thread can lock it again afterwards. A thread that is interrupted in {@link #lock} keeps waiting, but at the end of
  * the queue.
  */
-public final class HoldfastLock implements Lock {
+public final class HoldfastLock implements Lock, FencingHold {
     private final ThreadHolds holds;
     private final ClientClock clock;
     private final List<String> names;
@@ -140,7 +142,8 @@ public final class HoldfastLock implements Lock {
     }
 
     /**
-     * Leaves the lock. When the thread has left it as often as it has entered it, the lock is released.
+     * Leaves the lock. When the thread has left it as often as it has entered it, the lock is released; see
+     * {@link HeldLock#close}.
      *
      * @throws IllegalMonitorStateException if the current thread does not hold the lock
      * @throws HoldfastException.LeaseLost if the lock was lost meanwhile. The thread has left it nevertheless, and
@@ -180,6 +183,7 @@ public final class HoldfastLock implements Lock {
      * @return positive, and greater than the token of each earlier grant in the cluster
      * @throws IllegalMonitorStateException if the current thread does not hold the lock
      */
+    @Override
     public long token() {
         return mine().lock.token();
     }
@@ -216,8 +220,14 @@ public final class HoldfastLock implements Lock {
      * @throws IllegalMonitorStateException if the current thread does not hold the lock
      * @throws HoldfastException.LeaseLost if the lock was lost
      */
+    @Override
     public void check() {
         mine().lock.check();
+    }
+
+    @Override
+    public Optional<UncommittedWrites> uncommittedWrites() {
+        return mine().lock.uncommittedWrites();
     }
 
     /**

@@ -133,12 +133,17 @@ public final class KeepAlive implements AutoCloseable {
                 .isPresent();
     }
 
-    /** Stops the renewal. The lock stays held until it is released or its lease expires. */
-    @Override
-    public void close() {
+    /** From now on, a loss does not interrupt the holder. */
+    void stopInterrupts() {
         synchronized (ending) {
             isClosed = true;
         }
+    }
+
+    /** Stops the renewal. The lock stays held until it is released or its lease expires. */
+    @Override
+    public void close() {
+        stopInterrupts();
         if (keeper.stop()) {
             reportEnd();
         }

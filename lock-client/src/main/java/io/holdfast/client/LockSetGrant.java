@@ -1,6 +1,9 @@
 package io.holdfast.client;
 
+import io.holdfast.guard.FencingHold;
+import io.holdfast.guard.UncommittedWrites;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Several locks that were granted to this process with one token. Thread safe.
@@ -9,7 +12,7 @@ import java.util.List;
  * @param grants one for each lock, sorted by name, at least one. They have one lease: the renewal of one renews all,
  *     also with {@link HoldfastClient#keepAlive}
  */
-public record LockSetGrant(long token, List<Grant> grants) {
+public record LockSetGrant(long token, List<Grant> grants) implements FencingHold {
     /** Copies the list. */
     public LockSetGrant {
         grants = List.copyOf(grants);
@@ -28,5 +31,20 @@ public record LockSetGrant(long token, List<Grant> grants) {
     /** {@return whether this process may still rely on all the locks; see {@link Grant#isHeld()}} */
     public boolean isHeld() {
         return grants.stream().allMatch(Grant::isHeld);
+    }
+
+    /**
+     * Throws an exception unless all the locks are held. Needs no network.
+     *
+     * @throws HoldfastException.LeaseLost as {@link Grant#check}
+     */
+    @Override
+    public void check() {
+        grants.forEach(Grant::check);
+    }
+
+    @Override
+    public Optional<UncommittedWrites> uncommittedWrites() {
+        return grants.get(0).uncommittedWrites();
     }
 }

@@ -135,7 +135,21 @@ public final class FencedObject {
      */
     @CheckReturnValue
     public WriteResult write(long token, byte[] content) throws IOException {
-        Tokens.requireToken(token);
+        return write(FencingHold.unchecked(token), content);
+    }
+
+    /**
+     * Writes the object, unless the lock is known to have ended or its token is stale.
+     *
+     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
+     * @param content the whole object
+     * @return accepted or stale
+     * @throws IOException as {@link #write(long, byte[])}
+     */
+    @CheckReturnValue
+    public WriteResult write(FencingHold hold, byte[] content) throws IOException {
+        hold.check();
+        long token = Tokens.requireToken(hold.token());
         String etag = '"' + md5(content) + '"';
         Optional<Version> refused = Optional.empty();
         int refusals = 0;
@@ -153,6 +167,7 @@ public final class FencedObject {
             if (present.isPresent()) {
                 requireNewEtag(present.get(), token, etag);
             }
+            hold.check();
             if (store.replace(key, present, token, content)) {
                 return new WriteResult.Accepted();
             }

@@ -68,6 +68,19 @@ public final class FencedResource<T> {
         }
     }
 
+    /**
+     * Writes, unless the lock is known to have ended or its token is stale.
+     *
+     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
+     * @param change as in {@link #write(long, UnaryOperator)}
+     * @return accepted or stale
+     */
+    @CheckReturnValue
+    public WriteResult write(FencingHold hold, UnaryOperator<T> change) {
+        hold.check();
+        return write(hold.token(), change);
+    }
+
     /** {@return the present value; needs no lock} */
     public T read() {
         lock.lock();

@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -18,17 +19,22 @@ import org.jspecify.annotations.Nullable;
  *         .set("user_id = ?, status = 'SOLD'")
  *         .where("ticket_id = ?");
  *
- * RESERVE.execute(connection, grant.token(), userId, ticketId).orElseThrow();
+ * RESERVE.execute(connection, lock, userId, ticketId).orElseThrow();
  * }</pre>
  *
- * runs {@code UPDATE ticket_reservations SET user_id = ?, status = 'SOLD', last_fencing_token = ? WHERE (ticket_id = ?)
- * AND (last_fencing_token IS NULL OR CAST(last_fencing_token AS DECIMAL(19)) <= ?)}.
+ * <p>The statement also sets {@code last_fencing_token}, and changes the row only if that column has no newer token and
+ * the condition selects no other row. In MySQL and MariaDB, a {@code SELECT … FOR UPDATE} comes first. In PostgreSQL,
+ * the rest of the transaction waits at most 20 s for each lock, unless the application has set {@code lock_timeout}.
  *
  * <p>Table, column and conditions go into the statement as they are: they are code, never input.
  */
 public final class FencedUpdate {
     /** The row can be added or changed between the update, which did not find it, and the query. */
     private static final int MOST_TRIES = 3;
+
+    /** A condition that is always true. It is part of the update, so that it also works in auto-commit mode. */
+    private static final String LIMIT_WAIT = "(SELECT set_config('lock_timeout',"
+            + " COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '20s'), true)) IS NOT NULL";
 
     private final String table;
     private final String assignments;
@@ -99,35 +105,41 @@ public final class FencedUpdate {
      * Runs the update, as part of the connection's transaction if there is one.
      *
      * @param connection to the database
+     * @param hold the lock under which to write. If it is lost or released, its {@link FencingHold#check} throws an
+     *     exception, and nothing is written
+     * @param parameters of the assignments, then of the condition
+     * @return accepted; stale if the row has seen a newer token; missing if there is no such row. After a refusal, end
+     *     the transaction, because it can have locked the row
+     * @throws IllegalArgumentException if parameters are missing or too many
+     * @throws IllegalStateException if the condition selects several rows, or the column is too small for the token
+     * @throws SQLException as the database says
+     */
+    @CheckReturnValue
+    public WriteResult execute(Connection connection, FencingHold hold, @Nullable Object... parameters)
+            throws SQLException {
+        requireParameters(parameters.length);
+        hold.check();
+        WriteResult result = new Execution(connection, hold, parameters).run();
+        if (result.isAccepted()) {
+            var unused = UncommittedWrites.record(hold, connection, table);
+        }
+        return result;
+    }
+
+    /**
+     * Runs the update with a bare token. The guard then cannot know whether the lock is still held.
+     *
+     * @param connection to the database
      * @param token of the grant under which to write
      * @param parameters of the assignments, then of the condition
-     * @return accepted; stale if the row has seen a newer token; missing if there is no such row
+     * @return as {@link #execute(Connection, FencingHold, Object...)}
      * @throws IllegalArgumentException if the token is below 1, or parameters are missing or too many
-     * @throws IllegalStateException if several rows were written, because the condition selects more than one; roll
-     *     back
+     * @throws IllegalStateException if the condition selects several rows, or the column is too small for the token
      * @throws SQLException as the database says
      */
     @CheckReturnValue
     public WriteResult execute(Connection connection, long token, @Nullable Object... parameters) throws SQLException {
-        Tokens.requireToken(token);
-        requireParameters(parameters.length);
-        for (int tries = 1; ; tries++) {
-            if (update(connection, token, parameters)) {
-                return new WriteResult.Accepted();
-            }
-            OptionalLong newest = newest(connection, parameters);
-            if (newest.isEmpty()) {
-                return new WriteResult.Missing(resource(parameters));
-            }
-            if (!writes.accepts(newest.getAsLong(), token)) {
-                return new WriteResult.Stale(resource(parameters), token, newest);
-            }
-            if (tries == MOST_TRIES) {
-                // The update sees the newer token and the query does not: MySQL's REPEATABLE READ reads from a
-                // snapshot.
-                return new WriteResult.Stale(resource(parameters), token, OptionalLong.empty());
-            }
-        }
+        return execute(connection, FencingHold.unchecked(token), parameters);
     }
 
     /**
@@ -139,60 +151,153 @@ public final class FencedUpdate {
      * {@link #where} repeats all values that were read, as in {@code ticket_id = ? AND status = 'AVAILABLE'}.
      *
      * @param connection to the database; the claim must be committed, or be part of the same transaction
+     * @param hold the lock, which is checked first
+     * @param parameters of the condition
+     * @return as {@link #execute(Connection, FencingHold, Object...)}
+     * @throws IllegalArgumentException if parameters are missing or too many
+     * @throws SQLException as the database says
+     */
+    @CheckReturnValue
+    public WriteResult claim(Connection connection, FencingHold hold, @Nullable Object... parameters)
+            throws SQLException {
+        return new FencedUpdate(table, "", condition, column, WritesPerGrant.MANY)
+                .execute(connection, hold, parameters);
+    }
+
+    /**
+     * Stores a bare token in the row; see {@link #claim(Connection, FencingHold, Object...)}.
+     *
+     * @param connection to the database; the claim must be committed, or be part of the same transaction
      * @param token of the grant
      * @param parameters of the condition
-     * @return as {@link #execute}
+     * @return as {@link #execute(Connection, FencingHold, Object...)}
      * @throws IllegalArgumentException if the token is below 1, or parameters are missing or too many
      * @throws SQLException as the database says
      */
     @CheckReturnValue
     public WriteResult claim(Connection connection, long token, @Nullable Object... parameters) throws SQLException {
-        return new FencedUpdate(table, "", condition, column, WritesPerGrant.MANY)
-                .execute(connection, token, parameters);
+        return claim(connection, FencingHold.unchecked(token), parameters);
     }
 
-    private boolean update(Connection connection, long token, @Nullable Object... parameters) throws SQLException {
-        int before = placeholders(assignments);
-        try (PreparedStatement statement = connection.prepareStatement(sql())) {
-            int index = 1;
-            for (int i = 0; i < before; i++) {
-                statement.setObject(index++, parameters[i]);
-            }
-            statement.setLong(index++, token);
-            for (int i = before; i < parameters.length; i++) {
-                statement.setObject(index++, parameters[i]);
-            }
-            statement.setLong(index, token);
-            int rows = statement.executeUpdate();
-            if (rows > 1) {
-                throw new IllegalStateException(
-                        rows + " rows of " + table + " were written: \"" + condition + "\" must name one; roll back");
-            }
-            return rows == 1;
+    /** One call of {@code execute}. */
+    private final class Execution {
+        private final Connection connection;
+        private final SqlDialect dialect;
+        private final FencingHold hold;
+        private final long token;
+        private final @Nullable Object[] parameters;
+        private final int assigned = placeholders(assignments);
+
+        Execution(Connection connection, FencingHold hold, @Nullable Object... parameters) throws SQLException {
+            this.connection = connection;
+            this.dialect = SqlDialect.of(connection);
+            this.hold = hold;
+            this.token = Tokens.requireToken(hold.token());
+            this.parameters = parameters;
         }
-    }
 
-    /** {@return the newest token of the row; 0 if there was none, empty if there is no such row} */
-    private OptionalLong newest(Connection connection, @Nullable Object... parameters) throws SQLException {
-        try (PreparedStatement statement =
-                connection.prepareStatement("SELECT " + column + " FROM " + table + " WHERE " + condition)) {
-            int before = placeholders(assignments);
-            for (int i = before; i < parameters.length; i++) {
-                statement.setObject(i - before + 1, parameters[i]);
+        WriteResult run() throws SQLException {
+            if (dialect == SqlDialect.SQLITE && token > TokenColumn.GREATEST_IN_DOUBLE) {
+                try (Statement statement = connection.createStatement();
+                        ResultSet none = statement.executeQuery(select("1 = 0"))) {
+                    requireRoom(none);
+                }
             }
-            try (ResultSet rows = statement.executeQuery()) {
-                return rows.next() ? OptionalLong.of(rows.getLong(1)) : OptionalLong.empty();
+            // In MySQL, the query comes first and counts the rows. A subquery of the update would take a shared lock
+            // before the exclusive one, so that two writers deadlock.
+            if (dialect != SqlDialect.MYSQL && update()) {
+                return new WriteResult.Accepted();
+            }
+            for (int tries = 1; ; tries++) {
+                OptionalLong newest = newest();
+                if (newest.isEmpty()) {
+                    return new WriteResult.Missing(resource(parameters));
+                }
+                if (!writes.accepts(newest.getAsLong(), token)) {
+                    return new WriteResult.Stale(resource(parameters), token, newest);
+                }
+                if (tries == MOST_TRIES) {
+                    // With useAffectedRows, MySQL does not count a row that has the new values already. Otherwise the
+                    // update sees a newer token, and the query reads from a snapshot.
+                    return dialect == SqlDialect.MYSQL && newest.getAsLong() == token
+                            ? new WriteResult.Accepted()
+                            : new WriteResult.Stale(resource(parameters), token, OptionalLong.empty());
+                }
+                hold.check(); // the query can have waited for the row
+                if (update()) {
+                    return new WriteResult.Accepted();
+                }
             }
         }
-    }
 
-    /** The statement, for logs and reviews. */
-    String sql() {
-        // Without the cast, SQLite compares the tokens of a text column as text, and takes 9 for newer than 10.
-        String comparison = writes == WritesPerGrant.ONE ? " < ?" : " <= ?";
-        String isNewest = "CAST(" + column + " AS DECIMAL(19))" + comparison;
-        return "UPDATE " + table + " SET " + assignments + (assignments.isEmpty() ? "" : ", ") + column + " = ? WHERE ("
-                + condition + ") AND (" + column + " IS NULL OR " + isNewest + ")";
+        private boolean update() throws SQLException {
+            // Without the cast, SQLite compares the tokens of a text column as text, and takes 9 for newer than 10.
+            String isNewest = "CAST(" + column + " AS DECIMAL(19))" + (writes == WritesPerGrant.ONE ? " < ?" : " <= ?");
+            boolean countsRows = dialect != SqlDialect.MYSQL;
+            String sql = "UPDATE " + table + " SET " + assignments + (assignments.isEmpty() ? "" : ", ") + column
+                    + " = ? WHERE (" + condition + ") AND (" + column + " IS NULL OR " + isNewest + ")"
+                    + (countsRows ? " AND (SELECT COUNT(*) FROM " + table + " WHERE " + condition + ") < 2" : "")
+                    + (dialect == SqlDialect.POSTGRESQL ? " AND " + LIMIT_WAIT : "");
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                for (int i = 0; i < assigned; i++) {
+                    statement.setObject(i + 1, parameters[i]);
+                }
+                statement.setLong(assigned + 1, token);
+                bindCondition(statement, assigned + 2);
+                statement.setLong(parameters.length + 2, token);
+                if (countsRows) {
+                    bindCondition(statement, parameters.length + 3);
+                }
+                int rows = statement.executeUpdate();
+                if (rows > 1) {
+                    // Another row has begun to match since the rows were counted.
+                    throw new IllegalStateException(rows + " rows of " + table + " were written: \"" + condition
+                            + "\" must select one; roll back");
+                }
+                return rows == 1;
+            }
+        }
+
+        /** {@return the newest token of the row; 0 if there was none, empty if there is no such row} */
+        private OptionalLong newest() throws SQLException {
+            boolean isMysql = dialect == SqlDialect.MYSQL;
+            try (PreparedStatement statement =
+                    connection.prepareStatement(select(condition) + (isMysql ? " FOR UPDATE" : ""))) {
+                bindCondition(statement, 1);
+                try (ResultSet rows = statement.executeQuery()) {
+                    if (isMysql) {
+                        requireRoom(rows);
+                    }
+                    if (!rows.next()) {
+                        return OptionalLong.empty();
+                    }
+                    long newest = rows.getLong(1);
+                    int count = 1;
+                    while (rows.next()) {
+                        count++;
+                    }
+                    if (count > 1) {
+                        throw new IllegalStateException("nothing was written: " + resource(parameters) + " selects "
+                                + count + " rows; the condition must select one, for example by a unique key");
+                    }
+                    return OptionalLong.of(newest);
+                }
+            }
+        }
+
+        private String select(String where) {
+            return "SELECT " + column + " FROM " + table + " WHERE " + where;
+        }
+
+        private void requireRoom(ResultSet rows) throws SQLException {
+            TokenColumn.requireRoom(dialect, rows.getMetaData(), table + "." + column, token);
+        }
+
+        private void bindCondition(PreparedStatement statement, int firstIndex) throws SQLException {
+            for (int i = assigned; i < parameters.length; i++) {
+                statement.setObject(firstIndex + i - assigned, parameters[i]);
+            }
+        }
     }
 
     private void requireParameters(int given) {

@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Objects;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Guards PostgreSQL tables that cannot have a column for the token. A transaction first presents its token for a
@@ -25,11 +26,13 @@ import java.util.OptionalLong;
  * committed in the order of their tokens, also with READ COMMITTED.
  *
  * <pre>{@code
- * connection.setAutoCommit(false);
- * PostgresFence.present(connection, "orders/42", grant.token()).orElseThrow();
- * … // any statements on rows of order 42
- * connection.commit();
+ * PostgresFence.runInTransaction(connection, "orders/42", lock, transaction -> {
+ *     … // any statements on rows of order 42
+ * });
  * }</pre>
+ *
+ * <p>After a token was presented, the transaction waits at most 20 s for each lock, unless the application has set
+ * {@code lock_timeout}. Then the statement fails with SQLSTATE 55P03.
  *
  * <p>This stops late writes, not attacks: a client that can write to the tables can also drop the triggers, or present
  * any token.
@@ -166,6 +169,120 @@ public final class PostgresFence {
     }
 
     /**
+     * The statements of a fenced transaction.
+     *
+     * @param <E> the application's own exception
+     */
+    @FunctionalInterface
+    public interface Work<E extends Exception> {
+        /**
+         * Runs the statements, without a commit or rollback.
+         *
+         * @param connection the connection that was given to the guard
+         * @throws SQLException as the database says
+         * @throws E to undo the statements
+         */
+        void run(Connection connection) throws SQLException, E;
+    }
+
+    /**
+     * The statements of a fenced transaction that has a result.
+     *
+     * @param <T> the result
+     * @param <E> the application's own exception
+     */
+    @FunctionalInterface
+    public interface Call<T extends @Nullable Object, E extends Exception> {
+        /**
+         * Runs the statements, without a commit or rollback.
+         *
+         * @param connection the connection that was given to the guard
+         * @return the result
+         * @throws SQLException as the database says
+         * @throws E to undo the statements
+         */
+        T call(Connection connection) throws SQLException, E;
+    }
+
+    /**
+     * Presents the token of a lock, and runs statements under it. An exception undoes these statements and no others.
+     *
+     * <p>If the connection is in auto-commit mode, this begins a transaction, and commits it if the lock is still held
+     * after the work. Otherwise it joins the open transaction with a savepoint, and the application commits. Calls can
+     * nest.
+     *
+     * @param <E> the application's own exception
+     * @param connection to PostgreSQL
+     * @param resource what will be written to, for example the name of the lock
+     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
+     * @param work the statements
+     * @throws StaleTokenException if the resource has seen a newer token
+     * @throws IllegalArgumentException if the connection leads to MySQL, MariaDB or SQLite
+     * @throws SQLException as the database says
+     * @throws E if the work throws it
+     */
+    public static <E extends Exception> void runInTransaction(
+            Connection connection, String resource, FencingHold hold, Work<E> work) throws SQLException, E {
+        var unused = PostgresFence.<Boolean, E>callInTransaction(connection, resource, hold, same -> {
+            work.run(same);
+            return true;
+        });
+    }
+
+    /**
+     * Does the same as {@link #runInTransaction}, and returns a result.
+     *
+     * @param <T> the result
+     * @param <E> the application's own exception
+     * @param connection to PostgreSQL
+     * @param resource what will be written to
+     * @param hold the lock
+     * @param work the statements
+     * @return the result of the work
+     * @throws SQLException as the database says
+     * @throws E if the work throws it
+     */
+    public static <T extends @Nullable Object, E extends Exception> T callInTransaction(
+            Connection connection, String resource, FencingHold hold, Call<T, E> work) throws SQLException, E {
+        return new FencedTransaction(connection, resource, hold).call(work);
+    }
+
+    /**
+     * Presents the token of a lock to the open transaction. Many transactions can present the same token.
+     *
+     * @param connection in a transaction
+     * @param resource what will be written to
+     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
+     * @return as {@link #present(Connection, String, long, WritesPerGrant)}
+     * @throws SQLException as the database says
+     */
+    @CheckReturnValue
+    public static WriteResult present(Connection connection, String resource, FencingHold hold) throws SQLException {
+        return present(connection, resource, hold, WritesPerGrant.MANY);
+    }
+
+    /**
+     * Presents the token of a lock to the open transaction.
+     *
+     * @param connection in a transaction
+     * @param resource what will be written to
+     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
+     * @param writes whether a token may be presented by one transaction, or by many
+     * @return as {@link #present(Connection, String, long, WritesPerGrant)}
+     * @throws SQLException as the database says
+     */
+    @CheckReturnValue
+    public static WriteResult present(Connection connection, String resource, FencingHold hold, WritesPerGrant writes)
+            throws SQLException {
+        hold.check();
+        WriteResult result = present(connection, resource, hold.token(), writes);
+        if (result.isAccepted()) {
+            var unused = UncommittedWrites.record(hold, connection, resource);
+        }
+        return result;
+    }
+
+    /**
      * Presents a token for a resource. Many transactions can present the same token.
      *
      * @param connection in a transaction
@@ -203,9 +320,9 @@ public final class PostgresFence {
     public static WriteResult present(Connection connection, String resource, long token, WritesPerGrant writes)
             throws SQLException {
         Tokens.requireToken(token);
-        if (connection.getAutoCommit()) {
-            throw new IllegalStateException(
-                    "the connection is in auto-commit mode: a token is presented to a transaction");
+        if (!SqlDialect.POSTGRESQL.isInTransaction(connection)) {
+            throw new IllegalStateException("the connection is in auto-commit mode: a token is presented to a"
+                    + " transaction. Begin one, or use PostgresFence.runInTransaction");
         }
         try (PreparedStatement statement = connection.prepareStatement("SELECT holdfast.present(?, ?, ?)")) {
             statement.setString(1, resource);

@@ -14,10 +14,10 @@ import java.util.stream.IntStream;
  * no other command meanwhile. Immutable and thread safe.
  *
  * <pre>{@code
- * RedisFence.SET.execute(jedis::eval, "stock/7", lock.token(), "0").orElseThrow();
+ * RedisFence.SET.execute(jedis::eval, "stock/7", lock, "0").orElseThrow();
  *
  * static final RedisFence SELL = RedisFence.of("redis.call('DECR', KEYS[1])").allowing(WritesPerGrant.ONE);
- * SELL.execute(jedis::eval, "stock/7", lock.token()).orElseThrow();
+ * SELL.execute(jedis::eval, "stock/7", lock).orElseThrow();
  * }</pre>
  *
  * <p>The newest token of the key {@code stock/7} is the value of {@code fencing:{stock/7}}, and that of
@@ -99,6 +99,21 @@ public final class RedisFence {
      */
     public RedisFence allowing(WritesPerGrant policy) {
         return new RedisFence(write, policy);
+    }
+
+    /**
+     * Writes, unless the lock is known to have ended or its token is stale.
+     *
+     * @param redis runs the script
+     * @param key what to write to
+     * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
+     * @param arguments the write's {@code ARGV}
+     * @return accepted or stale
+     */
+    @CheckReturnValue
+    public WriteResult execute(Eval redis, String key, FencingHold hold, String... arguments) {
+        hold.check();
+        return execute(redis, key, hold.token(), arguments);
     }
 
     /**

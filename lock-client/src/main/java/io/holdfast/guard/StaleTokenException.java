@@ -3,8 +3,8 @@ package io.holdfast.guard;
 import java.util.OptionalLong;
 
 /**
- * A write was refused because its token is stale. The lock has a newer holder, or the token has written already, or it
- * is from another cluster than the tokens that the resource has seen. Do not repeat the write.
+ * A write was refused because its token is stale. The lock has a newer holder, or the token was used already, or it is
+ * from another cluster than the tokens that the resource has seen. Do not repeat the write.
  */
 public final class StaleTokenException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -42,7 +42,7 @@ public final class StaleTokenException extends RuntimeException {
         }
         long newest = it.newest().getAsLong();
         return newest == it.token()
-                ? refused + " has written already (WritesPerGrant.MANY allows several writes)"
+                ? refused + " has claimed it or has written already (WritesPerGrant.MANY allows several writes)"
                 : refused + " is stale, token " + newest
                         + " is newer; the lock has another holder, or the token is from another cluster";
     }

@@ -2,9 +2,9 @@
  * Storage guards: with them, a resource refuses the late write of a client whose lease has expired.
  *
  * <p>Each remembers the newest fencing token that a resource has seen and refuses an older one, in the same step in
- * which it writes. They do not depend on the client: a token is only a number. Use
- * {@link io.holdfast.guard.FencedUpdate} for a table that has a column for the token,
- * {@link io.holdfast.guard.PostgresFence} for PostgreSQL tables that cannot have one,
+ * which it writes. They do not depend on the client: they take a bare token, or any
+ * {@link io.holdfast.guard.FencingHold}. Use {@link io.holdfast.guard.FencedUpdate} for a table that has a column for
+ * the token, {@link io.holdfast.guard.PostgresFence} for PostgreSQL tables that cannot have one,
  * {@link io.holdfast.guard.RedisFence} for Redis, {@link io.holdfast.guard.FencedObject} for objects in a store like
  * S3, {@link io.holdfast.guard.FencingFilter} before an HTTP service, {@link io.holdfast.guard.FencedResource} for what
  * lives in memory.

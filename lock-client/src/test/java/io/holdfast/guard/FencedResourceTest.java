@@ -25,7 +25,7 @@ class FencedResourceTest {
         assertThat(once.write(5, it -> it + 1).isAccepted()).isTrue();
         assertThatExceptionOfType(StaleTokenException.class)
                 .isThrownBy(() -> once.write(5, it -> it + 1).orElseThrow())
-                .withMessageStartingWith("write to a refused: token 5 has written already");
+                .withMessageStartingWith("write to a refused: token 5 has claimed it or has written already");
         FencedResource<Integer> many = new FencedResource<>("b", 0);
         many.write(5, it -> it + 1).orElseThrow();
         many.write(5, it -> it + 1).orElseThrow();

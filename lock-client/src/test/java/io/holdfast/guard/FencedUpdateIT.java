@@ -11,6 +11,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -167,6 +168,84 @@ class FencedUpdateIT {
                     .isThrownBy(() -> FencedUpdate.of("t").execute(connection, 5))
                     .withMessageContaining("where");
             assertThat(row(connection)).isEqualTo("null 0 FREE");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void nothing_is_written_for_a_lost_lock(Database database) throws SQLException {
+        TestHold lost = new TestHold(200).lose();
+        try (Connection connection = filled(database)) {
+            assertThatExceptionOfType(TestHold.Lost.class)
+                    .isThrownBy(() -> RESERVE.execute(connection, lost, "ann", 7));
+            assertThatExceptionOfType(TestHold.Lost.class).isThrownBy(() -> RESERVE.claim(connection, lost, 7));
+            assertThat(row(connection)).isEqualTo("null 0 FREE");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_condition_for_two_rows_writes_none_even_if_only_one_accepts_the_token(Database database)
+            throws SQLException {
+        try (Connection connection = filled(database)) {
+            RESERVE.claim(connection, 200, 8).orElseThrow();
+            for (long token : new long[] {100, 300}) {
+                assertThatExceptionOfType(IllegalStateException.class)
+                        .isThrownBy(() -> RESERVE.where("ticket_id > ?").execute(connection, token, "bob", 1))
+                        .withMessageContaining("nothing was written");
+            }
+            assertThat(row(connection)).isEqualTo("null 0 FREE");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void any_condition_that_selects_one_row_is_accepted(Database database) throws SQLException {
+        FencedUpdate withAlias = FencedUpdate.of("ticket_reservations AS t").set("user_id = ?");
+        try (Connection connection = filled(database)) {
+            RESERVE.where("ticket_id = (SELECT MAX(ticket_id) FROM ticket_reservations WHERE status = ?)")
+                    .execute(connection, 1, "ann", "FREE")
+                    .orElseThrow();
+            RESERVE.where("status = ? OR ticket_id = ?")
+                    .execute(connection, 2, "bob", "FREE", 7)
+                    .orElseThrow();
+            withAlias
+                    .where("t.ticket_id < ? AND t.user_id = ?")
+                    .execute(connection, 3, "cat", 9, "bob")
+                    .orElseThrow();
+            assertThat(row(connection)).isEqualTo("cat 3 SOLD");
+        }
+    }
+
+    @Test
+    void a_real_column_of_sqlite_gets_no_token_that_it_would_round() throws SQLException {
+        long greatest = 1L << 53;
+        try (Connection connection = filled(Database.SQLITE)) {
+            run(connection, "ALTER TABLE ticket_reservations ADD COLUMN rounded REAL");
+            run(connection, "ALTER TABLE ticket_reservations ADD COLUMN exact NUMERIC");
+            RESERVE.tokenIn("exact").execute(connection, greatest + 1, "ann", 7).orElseThrow();
+            RESERVE.execute(connection, greatest + 1, "ann", 7).orElseThrow();
+            RESERVE.tokenIn("rounded").execute(connection, greatest, "ann", 7).orElseThrow();
+
+            assertThatExceptionOfType(IllegalStateException.class)
+                    .isThrownBy(() -> RESERVE.tokenIn("rounded").execute(connection, greatest + 1, "bob", 7))
+                    .withMessageContaining("change it to bigint");
+            assertThat(row(connection)).startsWith("ann");
+        }
+    }
+
+    @Test
+    void postgresql_limits_the_waits_of_the_transaction_unless_the_application_has_a_limit() throws SQLException {
+        try (Connection connection = filled(Database.POSTGRESQL)) {
+            connection.setAutoCommit(false);
+            RESERVE.claim(connection, 5, 7).orElseThrow();
+            assertThat(TestPostgres.lockTimeout(connection)).isEqualTo("20s");
+            connection.commit();
+            assertThat(TestPostgres.lockTimeout(connection)).isEqualTo("0");
+
+            run(connection, "SET lock_timeout = '5min'");
+            RESERVE.claim(connection, 5, 7).orElseThrow();
+            assertThat(TestPostgres.lockTimeout(connection)).isEqualTo("5min");
         }
     }
 }

@@ -2,6 +2,7 @@ package io.holdfast.guard;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.sun.net.httpserver.HttpHandler;
@@ -22,16 +23,14 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the examples of docs/developers/guards.md. */
+/** Runs the examples of docs/developers/guards.md and other-guards.md. */
 class GuardExamplesIT {
     @RegisterExtension
     static final TestPostgres POSTGRES = new TestPostgres();
 
-    /** What the examples use of a lock. */
-    private record TestLock(long token) {}
-
-    private final TestLock lock = new TestLock(200);
-    private final TestLock late = new TestLock(100);
+    private final TestHold lock = new TestHold(200);
+    private final TestHold late = new TestHold(100);
+    private final TestHold lost = new TestHold(300).lose();
 
     private static void run(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
@@ -55,7 +54,7 @@ class GuardExamplesIT {
             // docs:begin column
             FencedUpdate sell = FencedUpdate.of("tickets").set("buyer = ?").where("id = ? AND buyer IS NULL");
 
-            WriteResult result = sell.execute(connection, lock.token(), "ann", 7);
+            WriteResult result = sell.execute(connection, lock, "ann", 7);
             if (result instanceof WriteResult.Missing) {
                 System.out.println("ticket 7 does not exist or is sold already");
             } else {
@@ -63,38 +62,7 @@ class GuardExamplesIT {
             }
             // docs:end
             assertThat(result.isAccepted()).isTrue();
-            assertThat(sell.execute(connection, lock.token(), "bob", 7)).isInstanceOf(WriteResult.Missing.class);
-        }
-    }
-
-    @Test
-    void columnOnce() throws SQLException {
-        try (Connection connection = tickets()) {
-            // docs:begin once
-            FencedUpdate raise = FencedUpdate.of("tickets")
-                    .set("price = price + 1")
-                    .where("id = ?")
-                    .allowing(WritesPerGrant.ONE);
-            // docs:end
-            assertThat(raise.execute(connection, lock.token(), 7).isAccepted()).isTrue();
-            assertThat(raise.execute(connection, lock.token(), 7).isAccepted()).isFalse();
-        }
-    }
-
-    @Test
-    void columnClaimed() throws SQLException {
-        try (Connection connection = tickets()) {
-            // docs:begin claim
-            FencedUpdate sell = FencedUpdate.of("tickets").set("buyer = ?").where("id = ?");
-
-            sell.claim(connection, lock.token(), 7).orElseThrow(); // from here on, older tokens are refused
-            if (isFree(connection, 7)) {
-                sell.execute(connection, lock.token(), "ann", 7).orElseThrow();
-            }
-            // docs:end
-            assertThat(isFree(connection, 7)).isFalse();
-            assertThat(sell.execute(connection, late.token(), "bob", 7).isAccepted())
-                    .isFalse();
+            assertThat(sell.execute(connection, lock, "bob", 7)).isInstanceOf(WriteResult.Missing.class);
         }
     }
 
@@ -113,16 +81,14 @@ class GuardExamplesIT {
         try (Connection connection = tickets()) {
             PostgresFence.install(connection, new GuardedTable("tickets", "id", "tickets/"));
             // docs:begin postgres
-            connection.setAutoCommit(false);
-            PostgresFence.present(connection, "tickets/7", lock.token()).orElseThrow(); // first, before you read
-            if (isFree(connection, 7)) {
-                try (Statement statement = connection.createStatement()) {
-                    statement.executeUpdate("UPDATE tickets SET buyer = 'ann' WHERE id = 7");
+            PostgresFence.runInTransaction(connection, "tickets/7", lock, transaction -> {
+                if (isFree(transaction, 7)) {
+                    run(transaction, "UPDATE tickets SET buyer = 'ann' WHERE id = 7");
                 }
-            }
-            connection.commit();
+            });
             // docs:end
             assertThat(isFree(connection, 7)).isFalse();
+            connection.setAutoCommit(false);
             assertThat(PostgresFence.present(connection, "tickets/7", late.token())
                             .isAccepted())
                     .isFalse();
@@ -166,12 +132,13 @@ class GuardExamplesIT {
                 TestRedis.Connection jedis = server.connect()) {
             // docs:begin redis
             RedisFence.SET
-                    .execute(jedis::eval, "status/nightly", lock.token(), "RUNNING")
+                    .execute(jedis::eval, "status/nightly", lock, "RUNNING")
                     .orElseThrow();
 
             RedisFence take = RedisFence.of("redis.call('DECR', KEYS[1])").allowing(WritesPerGrant.ONE);
-            take.execute(jedis::eval, "stock/7", lock.token()).orElseThrow();
+            take.execute(jedis::eval, "stock/7", lock).orElseThrow();
             // docs:end
+            assertThatExceptionOfType(TestHold.Lost.class).isThrownBy(() -> take.execute(jedis::eval, "stock/7", lost));
             assertThat(jedis.get("stock/7")).isEqualTo("-1");
             assertThat(take.execute(jedis::eval, "stock/7", late.token()).isAccepted())
                     .isFalse();
@@ -187,8 +154,9 @@ class GuardExamplesIT {
             HttpObjectStore store = new HttpObjectStore(HttpClient.newHttpClient(), bucket);
 
             FencedObject video = FencedObject.of(store, "renders/17.mp4");
-            video.write(lock.token(), bytes).orElseThrow();
+            video.write(lock, bytes).orElseThrow();
             // docs:end
+            assertThatExceptionOfType(TestHold.Lost.class).isThrownBy(() -> video.write(lost, bytes));
             assertThat(video.write(late.token(), bytes).isAccepted()).isFalse();
         }
     }
@@ -197,8 +165,9 @@ class GuardExamplesIT {
     void memory() {
         // docs:begin memory
         FencedResource<Integer> stock = new FencedResource<>("stock/7", 1);
-        stock.write(lock.token(), it -> it - 1).orElseThrow();
+        stock.write(lock, it -> it - 1).orElseThrow();
         // docs:end
+        assertThatExceptionOfType(TestHold.Lost.class).isThrownBy(() -> stock.write(lost, it -> it - 1));
         assertThat(stock.write(late.token(), it -> it - 1).isAccepted()).isFalse();
     }
 }

@@ -104,6 +104,92 @@ class PostgresFenceIT {
                 .containsExactly(0L);
     }
 
+    private Connection autoCommitting() throws SQLException {
+        Connection connection = transaction();
+        connection.setAutoCommit(true);
+        return connection;
+    }
+
+    private static void record(Connection connection, int entry) throws SQLException {
+        run(connection, "INSERT INTO ledger (token) VALUES (" + entry + ")");
+    }
+
+    private List<Long> ledger() throws SQLException {
+        return column(autoCommitting(), "SELECT token FROM ledger ORDER BY place");
+    }
+
+    @Test
+    void a_wait_is_limited_and_its_error_names_the_blocker() throws SQLException {
+        Connection bystander = transaction();
+        PostgresFence.present(bystander, "stock/8", 1).orElseThrow();
+        Connection frozen = transaction();
+        PostgresFence.present(frozen, "stock/7", 1).orElseThrow();
+        assertThat(TestPostgres.lockTimeout(frozen)).isEqualTo("20s");
+        long pid = column(frozen, "SELECT pg_backend_pid()").get(0);
+        Connection next = transaction();
+        run(next, "SET LOCAL lock_timeout = '50ms'");
+
+        assertThatExceptionOfType(SQLException.class)
+                .isThrownBy(() -> sell(next, 2))
+                .withMessageContaining("pg_terminate_backend(" + pid + ")")
+                .satisfies(e -> assertThat(e.getSQLState()).isEqualTo("55P03"));
+
+        next.rollback();
+        run(next, "SELECT pg_terminate_backend(" + pid + ")");
+        assertThat(sell(next, 2).isAccepted()).isTrue();
+    }
+
+    @Test
+    void a_fenced_transaction_commits_only_while_its_lock_is_held() throws SQLException {
+        Connection connection = autoCommitting();
+        TestHold hold = new TestHold(5);
+        long amount = PostgresFence.callInTransaction(connection, "stock/7", hold, it -> {
+            record(it, 1);
+            return column(it, "UPDATE stock SET amount = 9 WHERE item = 7 RETURNING amount")
+                    .get(0);
+        });
+
+        assertThatExceptionOfType(TestHold.Lost.class)
+                .isThrownBy(() -> PostgresFence.runInTransaction(connection, "stock/7", hold, it -> {
+                    record(it, 2);
+                    var unused = hold.lose();
+                }));
+
+        assertThat(amount).isEqualTo(9);
+        assertThat(ledger()).containsExactly(1L);
+        assertThat(connection.getAutoCommit()).isTrue();
+        assertThatExceptionOfType(TestHold.Lost.class)
+                .isThrownBy(() -> PostgresFence.present(transaction(), "a", hold));
+    }
+
+    @Test
+    void a_fenced_transaction_reports_a_failed_statement_that_its_work_has_ignored() throws SQLException {
+        for (Connection connection : List.of(autoCommitting(), transaction())) {
+            assertThatExceptionOfType(SQLException.class)
+                    .isThrownBy(() -> PostgresFence.runInTransaction(connection, "a", new TestHold(5), it -> {
+                        record(it, 1);
+                        assertThatExceptionOfType(SQLException.class).isThrownBy(() -> run(it, "SELECT 1 / 0"));
+                    }));
+            assertThat(column(connection, "SELECT token FROM ledger")).isEmpty();
+        }
+    }
+
+    @Test
+    void a_fenced_transaction_joins_one_that_was_begun_in_sql() throws SQLException {
+        Connection connection = autoCommitting();
+        run(connection, "BEGIN");
+        record(connection, 1);
+        PostgresFence.runInTransaction(connection, "a", new TestHold(5), it -> record(it, 2));
+        assertThatExceptionOfType(StaleTokenException.class)
+                .isThrownBy(
+                        () -> PostgresFence.runInTransaction(connection, "a", new TestHold(4), it -> record(it, 3)));
+        assertThat(ledger()).isEmpty();
+
+        run(connection, "COMMIT");
+
+        assertThat(ledger()).containsExactly(1L, 2L);
+    }
+
     @Test
     void a_transaction_that_continues_after_a_refusal_cannot_write() throws SQLException {
         sell(transaction(), 200);

@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Locale;
 import java.util.Objects;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -56,5 +58,13 @@ public final class TestPostgres implements BeforeAllCallback {
 
     Connection connect() throws SQLException {
         return DriverManager.getConnection(url);
+    }
+
+    static String lockTimeout(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery("SHOW lock_timeout")) {
+            rows.next();
+            return rows.getString(1);
+        }
     }
 }

@@ -4,7 +4,10 @@ import io.holdfast.client.Grant;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.HoldfastLock;
 import io.holdfast.client.Notice;
+import io.holdfast.guard.FencingHold;
+import io.holdfast.guard.UncommittedWrites;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,11 +23,13 @@ import java.util.function.Function;
  * {@link #check} and {@link #unlock} throw {@link HoldfastException.LeaseLost}, and {@link #lostFuture} completes. Only
  * the {@link #token} protects a resource from a late write.
  *
+ * <p>If a storage guard is given this lock inside {@code @Transactional}, the lock lasts until that transaction ends.
+ *
  * <p>If the lock is being revoked, {@link #noticeFuture} completes, and the {@code tryLock} methods throw an
  * {@link IllegalStateException} for the thread that holds it. A leader of Spring Integration then resigns at its next
  * heartbeat.
  */
-public class FencedLock implements Lock {
+public class FencedLock implements Lock, FencingHold {
     private final Function<Duration, HoldfastLock> byTtl;
     private final HoldfastLock lock;
 
@@ -144,6 +149,7 @@ public class FencedLock implements Lock {
      * @return positive, and greater than the token of each earlier grant in the cluster
      * @throws IllegalMonitorStateException if the current thread does not hold the lock
      */
+    @Override
     public long token() {
         return lock.token();
     }
@@ -154,8 +160,14 @@ public class FencedLock implements Lock {
      * @throws IllegalMonitorStateException if the current thread does not hold the lock
      * @throws HoldfastException.LeaseLost if the lock was lost
      */
+    @Override
     public void check() {
         lock.check();
+    }
+
+    @Override
+    public Optional<UncommittedWrites> uncommittedWrites() {
+        return lock.uncommittedWrites();
     }
 
     /**

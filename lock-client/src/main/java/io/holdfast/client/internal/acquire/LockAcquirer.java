@@ -11,6 +11,7 @@ import io.holdfast.client.Owner;
 import io.holdfast.client.internal.connect.RequestTags;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.lease.HoldRegistry;
+import io.holdfast.client.internal.lease.KeptLock;
 import io.holdfast.client.internal.lease.LocalHold;
 import io.holdfast.client.internal.lease.LocalLease;
 import io.holdfast.client.internal.protocol.ResponseReader;
@@ -124,6 +125,7 @@ public final class LockAcquirer {
             running.decrementAndGet();
         }
         if (result instanceof Result.Granted granted) {
+            KeptLock.afterGrant(names);
             asked.granted(granted.token());
         } else if (result instanceof Result.Refused refused) {
             asked.refused(refused.why().reason());
@@ -245,6 +247,7 @@ public final class LockAcquirer {
 
         private Result repeat(HoldRegistry.Obtaining call, Consumer<Holder> onWaiting) throws InterruptedException {
             while (true) {
+                KeptLock.beforeRequest(calls.registry(), names);
                 long blockMillis = blockMillis(ttlMillis, leftNanos());
                 blockNanos = waitMillis(maxWait) == 0 ? 0 : TimeUnit.MILLISECONDS.toNanos(blockMillis);
                 AcquireCalls.Reply reply = request.send(this::call, blockMillis);

@@ -1,0 +1,82 @@
+package io.holdfast.guard;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the Spring transaction of the current thread. Uses reflection, so that the guards need only the JDK. */
+final class SpringTransactions {
+    private static final String PACKAGE = "org.springframework.transaction.support.";
+    private static final Optional<SpringTransactions> SPRING = load();
+
+    private final Class<?> synchronization;
+    private final Method isTransactionActive;
+    private final Method isSynchronizationActive;
+    private final Method getSynchronizations;
+    private final Method registerSynchronization;
+
+    private SpringTransactions() throws ReflectiveOperationException {
+        Class<?> manager = Class.forName(PACKAGE + "TransactionSynchronizationManager");
+        synchronization = Class.forName(PACKAGE + "TransactionSynchronization");
+        isTransactionActive = manager.getMethod("isActualTransactionActive");
+        isSynchronizationActive = manager.getMethod("isSynchronizationActive");
+        getSynchronizations = manager.getMethod("getSynchronizations");
+        registerSynchronization = manager.getMethod("registerSynchronization", synchronization);
+    }
+
+    private static Optional<SpringTransactions> load() {
+        try {
+            return Optional.of(new SpringTransactions());
+        } catch (ReflectiveOperationException | LinkageError e) {
+            return Optional.empty(); // the application does not use spring-tx
+        }
+    }
+
+    /** {@return the same object for all calls in one transaction; empty outside of one} */
+    static Optional<ReportingTransaction> current() {
+        return SPRING.flatMap(SpringTransactions::findOrRegister);
+    }
+
+    private Optional<ReportingTransaction> findOrRegister() {
+        try {
+            if (!(boolean) isTransactionActive.invoke(null) || !(boolean) isSynchronizationActive.invoke(null)) {
+                return Optional.empty();
+            }
+            for (Object it : (List<?>) getSynchronizations.invoke(null)) {
+                if (Proxy.isProxyClass(it.getClass()) && Proxy.getInvocationHandler(it) instanceof Callbacks found) {
+                    return Optional.of(found.transaction());
+                }
+            }
+            Callbacks callbacks = new Callbacks(new ReportingTransaction());
+            registerSynchronization.invoke(
+                    null,
+                    Proxy.newProxyInstance(
+                            synchronization.getClassLoader(), new Class<?>[] {synchronization}, callbacks));
+            return Optional.of(callbacks.transaction());
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot register with the transaction of Spring; roll it back", e);
+        }
+    }
+
+    /** Implements Spring's {@code TransactionSynchronization}. */
+    private record Callbacks(ReportingTransaction transaction) implements InvocationHandler {
+        @Override
+        public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+            return switch (method.getName()) {
+                case "afterCompletion" -> {
+                    transaction.end();
+                    yield null;
+                }
+                // Before the listeners of the application, which may take the lock again.
+                case "getOrder" -> Integer.MIN_VALUE;
+                case "equals" -> proxy == arguments[0];
+                case "hashCode" -> System.identityHashCode(proxy);
+                case "toString" -> "release of Holdfast locks";
+                default -> InvocationHandler.invokeDefault(proxy, method, arguments);
+            };
+        }
+    }
+}

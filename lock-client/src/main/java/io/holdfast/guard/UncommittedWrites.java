@@ -1,0 +1,104 @@
+package io.holdfast.guard;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+
+/**
+ * The fenced writes of one hold whose transactions have not ended. Guards add them, and the lock asks for them before
+ * it is released. Applications do not use this class. Thread safe.
+ *
+ * <p>Spring and {@link PostgresFence#runInTransaction} report the end of their transactions, so the release can wait
+ * for it. JDBC does not, so the lock can only warn.
+ */
+public final class UncommittedWrites {
+    // Guarded by this object.
+    private final List<Write> writes = new ArrayList<>();
+
+    private record Write(OpenTransaction transaction, String resource) {}
+
+    /** Creates an empty set of writes. */
+    public UncommittedWrites() {}
+
+    /**
+     * Records an accepted write, if its connection is in a transaction.
+     *
+     * @return removes the record, for a write that a rollback to a savepoint has undone
+     */
+    static Runnable record(FencingHold hold, Connection connection, String resource) throws SQLException {
+        Optional<UncommittedWrites> writes = hold.uncommittedWrites();
+        if (writes.isEmpty()) {
+            return () -> {};
+        }
+        return OpenTransaction.of(connection)
+                .map(it -> writes.get().add(new Write(it, resource)))
+                .orElse(() -> {});
+    }
+
+    private synchronized Runnable add(Write write) {
+        // A lock can be held for millions of transactions, so only one write of each open transaction is stored.
+        writes.removeIf(it -> it.transaction().hasEndedBefore(write.transaction()));
+        if (writes.stream().anyMatch(it -> it.transaction().equals(write.transaction()))) {
+            return () -> {};
+        }
+        writes.add(write);
+        return () -> remove(write);
+    }
+
+    private synchronized void remove(Write write) {
+        writes.remove(write);
+    }
+
+    private synchronized List<Write> all() {
+        return List.copyOf(writes);
+    }
+
+    private List<ReportingTransaction> reporting() {
+        return all().stream()
+                .map(Write::transaction)
+                .filter(ReportingTransaction.class::isInstance)
+                .map(ReportingTransaction.class::cast)
+                .filter(ReportingTransaction::isOpen)
+                .toList();
+    }
+
+    /** {@return the threads whose transactions are open and will report their end; empty if there is none} */
+    public Set<Thread> reportingThreads() {
+        return reporting().stream().map(ReportingTransaction::thread).collect(Collectors.toSet());
+    }
+
+    /**
+     * Runs an action when the transactions that report their end have ended, by commit or rollback.
+     *
+     * @param action runs once, in the thread that ends the last transaction; at once if none is open
+     */
+    public void afterTransactions(Runnable action) {
+        List<ReportingTransaction> open = reporting();
+        AtomicInteger left = new AtomicInteger(open.size() + 1);
+        Runnable countDown = () -> {
+            if (left.decrementAndGet() == 0) {
+                action.run();
+            }
+        };
+        open.forEach(it -> it.afterEnd(countDown));
+        countDown.run();
+    }
+
+    /**
+     * Finds the writes that are certainly not committed. Can send a query on a connection with which the current thread
+     * has written.
+     *
+     * @return a table or resource for each transaction that is known to be open
+     */
+    public List<String> openResources() {
+        return all().stream()
+                .filter(it -> it.transaction().isOpen())
+                .map(Write::resource)
+                .toList();
+    }
+}
