@@ -49,6 +49,11 @@
 
     <!-- For the tests of the storage guards in applications. -->
     <dependency>
+      <groupId>io.holdfast</groupId>
+      <artifactId>lock-testing</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.mariadb.jdbc</groupId>
       <artifactId>mariadb-java-client</artifactId>
       <scope>test</scope>

@@ -116,6 +116,7 @@ final class JavaDriver {
         RenewalTerms terms = option(words, "progress_within")
                 .map(RenewalTerms.PLAIN::withProgressWithin)
                 .orElse(RenewalTerms.PLAIN);
+        terms = option(words, "max_hold").map(terms::withMaxHold).orElse(terms);
         return client.locks().hold(LockRequest.of(name).withTtl(ttl(words)).withMaxWait(LockRequest.FOREVER), terms);
     }
 
