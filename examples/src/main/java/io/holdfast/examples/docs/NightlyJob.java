@@ -26,9 +26,9 @@ public class NightlyJob {
                 System.out.println("the job runs on another host");
                 return;
             }
-            STATUS.execute(database, lock.token(), "RUNNING").orElseThrow();
+            STATUS.execute(database, lock, "RUNNING").orElseThrow();
             work.run();
-            STATUS.execute(database, lock.token(), "DONE").orElseThrow(); // fails if the lock has a newer holder
+            STATUS.execute(database, lock, "DONE").orElseThrow(); // fails if the lock has a newer holder
         }
     }
 }

@@ -2,6 +2,7 @@ package io.holdfast.examples.docs;
 
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.guard.FencedUpdate;
 import io.holdfast.guard.StaleTokenException;
 import io.holdfast.guard.WriteResult;
@@ -27,13 +28,13 @@ public class SellTicket {
             if (lock == null) {
                 return "others want ticket 7 too: try again later";
             }
-            WriteResult result = SELL.execute(database, lock.token(), buyer, 7);
+            WriteResult result = SELL.execute(database, lock, buyer, 7);
             if (result instanceof WriteResult.Missing) {
                 return "ticket 7 is sold already"; // no row has this id and no buyer
             }
             result.orElseThrow();
             return "sold to " + buyer + " under token " + lock.token();
-        } catch (StaleTokenException e) {
+        } catch (StaleTokenException | HoldfastException.LeaseLost e) {
             return "the lock was lost, the table shows who has the ticket: " + e.getMessage();
         }
     }
