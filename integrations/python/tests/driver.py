@@ -103,7 +103,7 @@ class Threads:
         import psycopg2
 
         with psycopg2.connect(url) as database:
-            fenced_update(database, held[name], "orders", {"state": "python"}, where={"id": row})
+            fenced_update(database, held[name].token, "orders", {"state": "python"}, where={"id": row})
 
     def lock_all(self, name, other, *words):
         return keep(self.locks.lock_all([name, other], **options(words)))
@@ -147,22 +147,20 @@ class Threads:
 
 class Tasks(Threads):
     def __init__(self):
-        self.locks, self.blocks = holdfast.aio.connect(timeout=TIMEOUT), {}
+        self.locks = holdfast.aio.connect(timeout=TIMEOUT)
         self.run = asyncio.new_event_loop().run_until_complete
 
-    async def enter(self, name, call):
-        stack, lock = contextlib.AsyncExitStack(), await call
-        self.blocks[name] = stack
-        return keep(lock and await stack.enter_async_context(lock))
+    async def take(self, call):
+        return keep(await call)
 
     def lock(self, name, *words):
-        return self.run(self.enter(name, self.locks.lock(name, **options(words))))
+        return self.run(self.take(self.locks.lock(name, **options(words))))
 
     def try_(self, name, *words):
-        return self.run(self.enter(name, self.locks.try_lock(name, **options(words))))
+        return self.run(self.take(self.locks.try_lock(name, **options(words))))
 
     def elect(self, name, value):
-        return self.run(self.enter(name, self.locks.elect(name, value)))
+        return self.run(self.take(self.locks.elect(name, value)))
 
     def leader(self, name):
         return " ".join(map(str, self.run(self.locks.leader(name)) or ["none"]))
@@ -174,11 +172,11 @@ class Tasks(Threads):
         self.run(held[name].lost.wait())
 
     def release(self, name):
-        self.run(self.blocks[name].aclose())
+        self.run(held[name].__aexit__(None))
 
     def queue(self, name, *words):
         async def start():
-            waits[name] = asyncio.create_task(self.enter(name, self.locks.lock(name, **options(words))))
+            waits[name] = asyncio.create_task(self.take(self.locks.lock(name, **options(words))))
             await asyncio.sleep(0.01)
 
         self.run(start())
@@ -192,7 +190,7 @@ class Tasks(Threads):
             return self.granted(name)
 
     def lock_all(self, name, other, *words):
-        return self.run(self.enter(name, self.locks.lock_all([name, other], **options(words))))
+        return self.run(self.take(self.locks.lock_all([name, other], **options(words))))
 
     def await_notice(self, name):
         self.run(held[name].revoked.wait())
@@ -208,6 +206,7 @@ class Tasks(Threads):
 
     def begin(self, name):
         self.lock(name, "ttl=600")
+        self.run(held[name].__aenter__())
 
     end = release
 

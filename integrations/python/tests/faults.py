@@ -41,15 +41,23 @@ class Faults(unittest.TestCase):
         self.addCleanup(server.shutdown)
         return f"127.0.0.1:{server.server_port}"
 
-    def test_the_end_of_the_program_neither_frees_a_held_lock_nor_reports_a_loss(self):
-        in_generator = "exec('def work():\\n with held: yield'); suspended = work(); next(suspended)"
-        for code, releases in (("held.release()", 1), ("", 0), (in_generator, 0)):
+    def test_the_end_of_the_program_frees_a_lock_unless_its_work_can_continue_and_reports_no_loss(self):
+        child = "subprocess.Popen(['cat'], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)"
+        for code, releases, message in (
+            ("held.release()", 1, ""),
+            ("", 1, ""),
+            ("subprocess.run('true'); locks.mutex('b', ttl=600).acquire(); locks.lease('c', ttl=600)", 2, ""),
+            ("exec('def work():\\n with held: yield'); suspended = work(); next(suspended)", 0, ""),
+            ("threading.Thread(target=threading.Event().wait, name='pay', daemon=True).start()", 0, "the thread pay"),
+            (f"child = {child}", 0, "a child process"),
+        ):
             paths = []
             node = self.node(lambda path, paths=paths: paths.append(path) or GRANT)
-            program = f"import holdfast, os; held = holdfast.connect('{node}', timeout=60).lock('a', ttl=600)"
-            program += f"; held.on_lost(lambda _: os._exit(7)); {code}"
-            run = subprocess.run([sys.executable, "-B", "-c", program], check=True, capture_output=True)
-            self.assertEqual((sum("release" in it for it in paths), run.stderr), (releases, b""), code)
+            program = f"import holdfast, os, subprocess, threading; locks = holdfast.connect('{node}', timeout=60)"
+            program += f"; held = locks.lock('a', ttl=600); held.on_lost(lambda _: os._exit(7)); {code}"
+            run = subprocess.run([sys.executable, "-B", "-c", program], check=True, capture_output=True, text=True)
+            expected = message and f"a stays taken until it expires, because {message} can still work\n"
+            self.assertEqual((sum("release" in it for it in paths), run.stderr), (releases, expected), code)
 
     def test_a_cancellation_after_the_grant_ends_the_renewals_although_its_request_fails(self):
         node = self.node(lambda path: (403, {"reason": "ACCESS_DENIED"}) if "give-up" in path else GRANT)

@@ -1,7 +1,11 @@
-"""The forms in which programs use locks, with the cluster of HOLDFAST_HTTP_ENDPOINTS. ClientScenariosIT runs this."""
+"""The forms in which programs use locks, with the cluster of HOLDFAST_HTTP_ENDPOINTS. ClientScenariosIT runs this.
+
+The classes `…InMemory` run the same tests with the double of `holdfast.testing`, and need no cluster.
+"""
 
 import asyncio
 import contextlib
+import contextvars
 import datetime
 import gc
 import subprocess
@@ -10,11 +14,13 @@ import threading
 import time
 import unittest
 import uuid
+import warnings
 from concurrent.futures import Future, ThreadPoolExecutor
 
 import holdfast
 import holdfast.aio
 from holdfast import LockLost, NotAcquired, UsageError
+from holdfast.testing import InMemoryCluster
 
 TTL = 600  # a lock that is free afterwards was released
 
@@ -31,9 +37,15 @@ async def async_generator():
 
 
 class WithCluster:
+    def connect(self):
+        return holdfast.connect(timeout=60)
+
+    def connect_async(self):
+        return holdfast.aio.connect(timeout=60)
+
     def setUp(self):
         self.name = str(uuid.uuid4())
-        self.other = holdfast.connect(timeout=60)
+        self.other = self.connect()
         self.addCleanup(self.other.close)
 
     def assert_free(self):
@@ -43,7 +55,7 @@ class WithCluster:
 class Threads(WithCluster, unittest.TestCase):
     def setUp(self):
         super().setUp()
-        self.locks = holdfast.connect(timeout=60)
+        self.locks = self.connect()
         self.addCleanup(self.locks.close)
 
     def test_a_grant_has_one_block(self):
@@ -148,40 +160,64 @@ class Threads(WithCluster, unittest.TestCase):
             gc.collect()
         self.assertIsNotNone(self.other.get(self.name))
 
-    def test_close_reports_the_loss_and_leaves_the_release_to_the_work(self):
+    def test_close_releases_a_lock_without_a_block_and_leaves_the_other_one_to_its_block(self):
         held, losses = self.locks.lock(self.name, ttl=TTL), []
         held.on_lost(losses.append)
-        self.locks.close()
-        self.assertTrue(self.other.check(held.name, held.token))
+        with self.assertRaisesRegex(LockLost, "closed"), self.locks.lock(self.name + "/block", ttl=TTL) as running:
+            self.locks.close()
+            self.assert_free()
+            self.assertTrue(self.other.check(running.name, running.token))
+        self.assertIsNone(self.other.get(running.name))
         until(lambda: losses)
         self.assertRaisesRegex(LockLost, "closed", held.release)
+
+    def test_a_lock_is_lost_after_its_longest_hold(self):
+        with self.assertRaisesRegex(LockLost, "max_hold"), self.locks.lock(self.name, ttl=TTL, max_hold=2) as held:
+            self.assertLessEqual(held.remaining, 2)
+            self.assertTrue(held.lost.wait(30))
         self.assert_free()
 
-    def test_the_end_of_the_program_keeps_the_lock_of_a_working_thread(self):
-        program = f"""if True:
-            import holdfast, threading
-            def work(held):
-                with locks.lock("{self.name}", ttl=600):
-                    started.set(), threading.Event().wait()
-            locks, started = holdfast.connect(timeout=60), threading.Event()
-            passed = locks.lock("{self.name}/passed", ttl=600)
-            threading.Thread(target=work, args=(passed,), daemon=True).start(), started.wait()"""
-        subprocess.run([sys.executable, "-B", "-c", program], check=True, timeout=120)
-        self.assertIsNotNone(self.other.get(self.name))
-        self.assertIsNotNone(self.other.get(self.name + "/passed"))
+    def test_requests_that_begin_in_one_thread_get_their_own_grants_from_a_generator(self):
+        lock = self.locks.mutex(self.name, ttl=TTL, capacity=3)
 
-    def test_the_child_of_a_fork_without_hooks_takes_and_releases_its_own_lock(self):
-        program = f"""if True:
-            import ctypes, holdfast, os
-            locks = holdfast.connect(timeout=60)
-            locks.leader("a")
-            if ctypes.PyDLL(None).fork() == 0:
-                with locks.lock("{self.name}", ttl=600) as held:
-                    print(held.is_held, flush=True)
-                os._exit(0)
-            os.wait()"""
-        self.assertEqual(subprocess.check_output([sys.executable, "-B", "-c", program], timeout=120), b"True\n")
+        @contextlib.contextmanager
+        def dependency():
+            with lock as held:
+                yield held
+                self.assertIs(lock.held, held)
+
+        requests = [dependency(), dependency()]
+        tokens = [contextvars.copy_context().run(it.__enter__).token for it in requests]
+        self.assertEqual([it.token for it in self.other.get(self.name).holders], tokens)
+        self.assertRaisesRegex(UsageError, "has not acquired", getattr, lock, "held")
+        with dependency() as own:
+            self.assertIs(lock.held, own)
+        for it in requests:
+            ThreadPoolExecutor(1).submit(it.__exit__, None, None, None).result()
         self.assert_free()
+
+    def test_shared_holders_and_permits_exclude_what_does_not_fit(self):
+        with self.locks.lock(self.name, ttl=TTL, shared=True), self.other.lock(self.name, ttl=TTL, shared=True):
+            self.assertIsNone(self.other.try_lock(self.name))
+            self.assertRaisesRegex(holdfast.HoldfastError, "in use as a lock", self.other.lock, self.name, capacity=2)
+        with self.locks.lock(self.name, ttl=TTL, capacity=3, permits=2):
+            self.assertIsNone(self.other.try_lock(self.name, capacity=3, permits=2))
+            self.other.lock(self.name, capacity=3, wait=0).release()
+        for name in ("", "x" * 513):
+            self.assertRaisesRegex(holdfast.InvalidArgument, "name", self.locks.lock, name)
+
+    def test_six_threads_get_the_lock_before_a_later_client(self):
+        order = []
+
+        def work(client, number):
+            with client.lock(self.name, ttl=TTL):
+                order.append(number)
+
+        with ThreadPoolExecutor(7) as threads, self.other.lock(self.name, ttl=TTL):
+            for number, client in enumerate([self.locks] * 6 + [self.other], 1):
+                threads.submit(work, client, number)
+                until(lambda number=number: self.other.get(self.name).waiters == number)
+        self.assertEqual(order, [1, 2, 3, 4, 5, 6, 7])
 
     def test_a_lease_outlives_its_client(self):
         token = self.locks.lease(self.name, ttl=datetime.timedelta(days=1), value="done", label="cron")
@@ -209,72 +245,108 @@ class Threads(WithCluster, unittest.TestCase):
         self.assertEqual(list(leaders), [])
 
 
+class Programs(WithCluster, unittest.TestCase):
+    def test_the_end_of_the_program_keeps_the_lock_of_a_working_thread(self):
+        program = f"""if True:
+            import holdfast, threading
+            def work(held):
+                with locks.lock("{self.name}", ttl=600):
+                    started.set(), threading.Event().wait()
+            locks, started = holdfast.connect(timeout=60), threading.Event()
+            passed = locks.lock("{self.name}/passed", ttl=600)
+            threading.Thread(target=work, args=(passed,), daemon=True).start(), started.wait()"""
+        subprocess.run([sys.executable, "-B", "-c", program], check=True, timeout=120)
+        self.assertIsNotNone(self.other.get(self.name))
+        self.assertIsNotNone(self.other.get(self.name + "/passed"))
+
+    def test_the_child_of_a_fork_without_hooks_takes_and_releases_its_own_lock(self):
+        program = f"""if True:
+            import ctypes, holdfast, os
+            locks = holdfast.connect(timeout=60)
+            locks.leader("a")
+            if ctypes.PyDLL(None).fork() == 0:
+                with locks.lock("{self.name}", ttl=600) as held:
+                    print(held.is_held, flush=True)
+                os._exit(0)
+            os.wait()"""
+        self.assertEqual(subprocess.check_output([sys.executable, "-B", "-c", program], timeout=120), b"True\n")
+        self.assert_free()
+
+
 class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self):
         asyncio.get_running_loop().set_debug(False)
-        self.locks = holdfast.aio.connect(timeout=60)
+        self.locks = self.connect_async()
         self.addAsyncCleanup(self.locks.close)
 
-    async def test_a_block_of_try_lock_starts_without_the_lock_only_if_it_tests_that(self):
-        other = self.other.lock(self.name, ttl=TTL)
-        self.addCleanup(other.release)
-        async with self.locks.try_lock(self.name) as held:
-            if held:
-                self.fail("the work runs")
-        for _ in range(1):
-            async with self.locks.try_lock(
-                self.name,
-            ) as held:
-                if held is None:
-                    continue
-                self.fail("the work runs")
-        with self.assertRaises(NotAcquired):
-            async with self.locks.try_lock(self.name) as held:
-                self.assertIsNotNone(held, "the work runs before the test")
-                if held:
-                    pass
-        with self.assertRaises(NotAcquired):
-            async with self.locks.try_lock(self.name) as held:
-                token = held.token if held else None
-                self.fail(f"the work runs with {token}")
-        with self.assertRaises(NotAcquired):
-            async with self.locks.try_lock(self.name) as held:
-                if not held:
-                    pass
-                self.fail("the work runs after the test")
-        with self.assertRaisesRegex(NotAcquired, "held = await"):
-            async with self.locks.try_lock(self.name):
-                self.fail("the block runs")
-        with self.assertRaises(NotAcquired):
-            async with self.locks.try_lock(self.name) as held:
-                self.fail(held)
-        held = await self.locks.try_lock(self.name)
-        if held:
-            self.fail("the work runs")
+    async def outcomes(self, block, start="async with locks.try_lock(name) as held:"):
+        """Runs a function that has no source file, with a free lock and with a held one."""
 
-    async def test_a_block_of_try_lock_can_end_in_the_branch_for_either_case(self):
-        async def returns_after_the_work():
+        @contextlib.asynccontextmanager
+        async def wrapper():
             async with self.locks.try_lock(self.name) as held:
-                if isinstance(held, holdfast.aio.Held):
-                    return "worked"
-                return "skipped"
+                yield held
 
-        async def is_one_expression():
-            async with self.locks.try_lock(self.name) as held:
-                return "worked" if held else "skipped"
+        results, names = [], {"locks": self.locks, "name": self.name, "wrapper": wrapper, **globals()}
+        exec(f"async def program():\n {start}\n  " + block.replace("\n", "\n  "), names)  # noqa: S102
+        for other in (contextlib.nullcontext, lambda: self.other.lock(self.name, ttl=TTL)):
+            with other(), warnings.catch_warnings(record=True) as caught:
+                warnings.simplefilter("always")
+                (result,) = await asyncio.gather(names["program"](), return_exceptions=True)
+            is_warned = any("try_lock" in str(it.message) for it in caught)
+            results.append((type(result) if isinstance(result, Exception) else result, is_warned))
+        return results
 
-        async def exits():
-            with contextlib.suppress(SystemExit):
-                async with self.locks.try_lock(self.name) as held:
-                    if not held:
-                        sys.exit(0)
-                    return "worked"
-            return "skipped"
+    async def test_a_block_of_try_lock_that_tests_its_result_gets_none_without_a_warning(self):
+        for block in (
+            "print(end='')\nif held is None:\n return False\nreturn True",
+            "done = False\nif held:\n done = True\nreturn done",
+            "if held and name:\n return True\nreturn False",
+            "try:\n if not held:\n  return False\nfinally:\n pass\nreturn True",
+            "return held is not None",
+            "return True if held else False",
+            "return isinstance(held, holdfast.aio.Held)",
+            "work = lambda: held.token\nif held:\n return work() > 0\nreturn False",
+        ):
+            self.assertEqual(await self.outcomes(block), [(True, False), (False, False)], block)
+        for start, block in (
+            ("async with contextlib.AsyncExitStack(), locks.try_lock(name) as held, contextlib.AsyncExitStack():", ""),
+            (
+                "async with contextlib.AsyncExitStack() as it:",
+                "held = await it.enter_async_context(locks.try_lock(name))",
+            ),
+        ):
+            results = await self.outcomes(block + "\nreturn held is not None", start)
+            self.assertEqual(results, [(True, False), (False, False)], start)
 
-        for form in (returns_after_the_work, is_one_expression, exits):
-            self.assertEqual(await form(), "worked")
-            with self.other.lock(self.name, ttl=TTL):
-                self.assertEqual(await form(), "skipped")
+    async def test_a_block_of_try_lock_that_passes_its_result_on_gets_none_and_a_warning_at_the_first_call(self):
+        self.assertEqual(await self.outcomes("return bool(held)"), [(True, True), (False, True)])
+        results = await self.outcomes("return held is not None", "async with wrapper() as held:")
+        self.assertEqual(results, [(True, True), (False, True)])
+
+    async def test_a_block_of_try_lock_that_cannot_test_its_result_does_not_run_without_the_lock(self):
+        refused = [(True, True), (NotAcquired, True)]
+        self.assertEqual(await self.outcomes("return True", "async with locks.try_lock(name):"), refused)
+        self.assertEqual(await self.outcomes("return True"), refused)
+        self.assertEqual(await self.outcomes("return held.token > 0"), refused)
+        stack = "async with contextlib.AsyncExitStack() as it:"
+        self.assertEqual(
+            await self.outcomes("await it.enter_async_context(locks.try_lock(name))\nreturn True", stack), refused
+        )
+        catching = "try:\n  async with locks.try_lock(name) as held:\n   return bool([held])\n except NotAcquired:"
+        self.assertEqual(await self.outcomes("return False", catching), [(True, False), (False, False)])
+
+    async def test_a_task_can_acquire_for_the_task_that_awaits_it(self):
+        async def acquire():
+            await lock.acquire()
+
+        lock = self.locks.mutex(self.name, ttl=TTL)
+        with self.assertLogs("holdfast") as logs:
+            await asyncio.gather(acquire())
+            await asyncio.to_thread(until, lambda: logs.output)
+        self.assertTrue(lock.held.is_held)
+        await lock.release()
+        self.assert_free()
 
     async def test_a_generator_releases_its_own_grant_in_any_task(self):
         lock = self.locks.mutex(self.name, ttl=TTL, capacity=2)
@@ -301,16 +373,14 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
                 await generator.aclose()
                 self.assertEqual([it.token for it in self.other.get(self.name).holders], [own.token])
 
-    async def test_the_decorator_refuses_a_result_that_works_later(self):
-        async def returns(function):
-            return function()
+    async def test_the_decorator_warns_of_a_result_that_works_later(self):
+        @self.locks.lock(self.name, ttl=TTL)
+        async def start():
+            return asyncio.create_task(asyncio.sleep(0, "sent"))
 
-        lock = self.locks.mutex(self.name, ttl=TTL)
-        for function in (async_generator, lambda: asyncio.sleep(0), lambda: (it for it in [1])):
-            with self.assertRaisesRegex(UsageError, "after the release"):
-                await lock(returns)(function)
-        with self.assertRaisesRegex(UsageError, "after the release"):
-            await lock(lambda: async_generator())()
+        with self.assertWarnsRegex(RuntimeWarning, "start has returned a Task"):
+            self.assertEqual(await (await start()), "sent")
+        self.assertRaisesRegex(UsageError, "after the release", self.locks.mutex(self.name), async_generator)
         self.assert_free()
 
     async def test_an_acquire_without_arguments_never_returns_false(self):
@@ -320,15 +390,15 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             with self.assertRaises(NotAcquired):
                 await lock.acquire()
 
-    async def test_the_grant_of_an_ended_task_is_lost(self):
-        async def forget():
+    async def test_the_grant_of_a_failed_task_is_lost(self):
+        async def fail():
             await lock.acquire()
-            return lock.held
+            raise KeyError(lock.held)
 
         lock = self.locks.mutex(self.name, ttl=TTL)
         with self.assertLogs("holdfast"):
-            held = await asyncio.create_task(forget())
-            await asyncio.wait_for(held.lost.wait(), 30)
+            (error,) = await asyncio.gather(fail(), return_exceptions=True)
+            await asyncio.wait_for(error.args[0].lost.wait(), 30)
 
     async def test_a_call_without_await_is_neither_true_nor_silent(self):
         lock = self.locks.mutex(self.name)
@@ -336,6 +406,9 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             self.assertRaisesRegex(UsageError, "if await", bool, call)
         with self.assertWarnsRegex(RuntimeWarning, "never awaited"):
             self.locks.lock(self.name)
+        with self.assertWarnsRegex(RuntimeWarning, "has not taken the lock yet"):
+            async with self.locks.lock(self.name) or contextlib.AsyncExitStack() as held:
+                self.assertTrue(held.is_held)
 
     async def test_a_call_can_be_awaited_or_become_a_task_or_a_decorator(self):
         for call in (lambda it: it, asyncio.create_task, lambda it: asyncio.wait_for(it, 60)):
@@ -365,7 +438,7 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             inside.append(lock.held.token)
             await asyncio.sleep(0.001)
             self.assertEqual(inside, [lock.held.token])
-            self.assertLess(threading.active_count() - before, 15)
+            self.assertLess(threading.active_count() - before, 27)
             inside.pop()
 
         await asyncio.gather(*(work() for _ in range(40)))
@@ -375,7 +448,7 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
 
     async def test_waits_end_in_time_also_while_they_queue_in_the_process(self):
         self.addCleanup(self.other.lock(self.name, ttl=TTL, label="the other").release)
-        long = [asyncio.create_task(self.locks.lock(self.name, ttl=TTL)) for _ in range(8)]
+        long = [asyncio.create_task(self.locks.lock(self.name, ttl=TTL)) for _ in range(20)]
         await asyncio.sleep(0)
         with self.assertRaisesRegex(NotAcquired, "not granted in time; it is locked by the other"):
             await self.locks.lock(self.name, wait=0.1)
@@ -392,10 +465,9 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
         held.on_lost(losses.put_nowait)
         await self.locks.close()
         self.assertIn("closed", str(await asyncio.wait_for(losses.get(), 60)))
-        self.assertTrue(self.other.check(self.name, held.token))
+        self.assert_free()
         with self.assertRaises(LockLost):
             await held.release()
-        self.assert_free()
 
     async def test_an_observer_sees_each_leader(self):
         leaders = self.locks.observe(self.name)
@@ -404,6 +476,43 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
         self.assertEqual(await leaders.__anext__(), ("a:1", held.token))
         await leaders.aclose()
         held.release()
+
+
+class WithDouble:
+    def setUp(self):
+        self.cluster = InMemoryCluster()
+        self.connect, self.connect_async = self.cluster.connect, self.cluster.connect_async
+        super().setUp()
+
+
+class ThreadsInMemory(WithDouble, Threads):
+    def test_an_expired_lock_is_lost_at_once_and_goes_to_the_next_client(self):
+        with self.assertRaisesRegex(LockLost, "not renewed"), self.locks.lock(self.name, ttl=TTL) as held:
+            waiter = ThreadPoolExecutor(1).submit(self.other.lock, self.name, ttl=TTL)
+            self.cluster.expire(self.name)
+            self.assertFalse(held.is_held)
+            self.assertGreater(waiter.result(30).token, held.token)
+        waiter.result().release()
+        self.assertRaisesRegex(holdfast.InvalidArgument, "has no holder", self.cluster.expire, self.name)
+
+    def test_a_revoked_lock_gets_its_notice_and_its_grace_period(self):
+        held = self.locks.lock(self.name, ttl=TTL)
+        self.cluster.revoke(self.name, 100, "repair")
+        self.assertEqual((held.is_held, held.revoked.is_set(), held.notice.reason), (True, True, "repair"))
+        self.assertLessEqual(held.remaining, 100)
+        self.cluster.revoke(self.name)
+        self.assertRaisesRegex(LockLost, "revoked", held.check)
+        self.assert_free()
+
+    def test_a_lock_is_renewed_and_a_lease_expires(self):
+        with self.locks.lock(self.name, ttl=3) as held:
+            self.other.lease(self.name + "/lease", ttl=3.5)
+            self.other.lock(self.name + "/lease", wait=30).release()
+            self.assertTrue(self.other.check(self.name, held.token))
+
+
+class TasksInMemory(WithDouble, Tasks):
+    pass
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Locks with leases and fencing tokens from a Holdfast cluster. See also `holdfast.aio` and `holdfast.guard`."""
+"""Locks with leases and fencing tokens from a Holdfast cluster. See also the modules `aio`, `guard`, `testing`."""
 
 from ._client import Client, Holder, Leader, LockInfo, connect
 from ._errors import (
@@ -12,8 +12,9 @@ from ._errors import (
     Unavailable,
     UsageError,
 )
-from ._held import Held, Mutex
+from ._held import Held
 from ._leases import Notice
+from ._mutex import Mutex
 
 __version__ = "0.4.0.dev0"
 

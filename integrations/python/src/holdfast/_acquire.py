@@ -6,22 +6,24 @@ import math
 import os
 import socket
 import threading
-from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, suppress
 from datetime import timedelta
+from functools import partial
 from typing import TypedDict, Union
 
 from . import _timing as timing
-from ._errors import HoldfastError, InvalidArgument, NotAcquired, Unavailable
+from ._errors import HoldfastError, InvalidArgument, LockLost, NotAcquired, Unavailable
 from ._leases import Lease, Leases, Request, Signal, new_id
 from ._nodes import Answer, Json, Nodes, now
+from ._workers import current_worker, log, remaining_work
 
 Seconds = Union[float, timedelta]
 
 MAX_OPEN_WAITS = 32  # requests that a node keeps open until the grant; further waits poll
-_MAX_WAITS_PER_LOCK = 4  # in the queue of the cluster; further ones queue in this process
+_MAX_WAITS_PER_LOCK = 16  # in the queue of the cluster; further ones queue in this process
 _MAX_TTL_SECONDS = 400 * 86_400
-_MAX_LOCAL_PAUSE = 60  # in the queue of this process, because a timer cannot wait for ever
+_MAX_LOCAL_PAUSE = 10  # in the queue of this process, between two looks at the locks that are kept for a commit
 
 
 class _CommonOptions(TypedDict, total=False):
@@ -31,6 +33,7 @@ class _CommonOptions(TypedDict, total=False):
     permits: int
     label: str | None
     progress_within: Seconds | None
+    max_hold: Seconds | None
 
 
 class TryOptions(_CommonOptions, total=False):
@@ -70,20 +73,46 @@ class Process(Leases):
         self.queues: dict[str, list[Acquire]] = {}
         self.open_waits = threading.Semaphore(MAX_OPEN_WAITS)
 
-    def close(self, ends_holds: bool = True) -> None:
-        """Ends all waits and holds. A lock stays taken for its work, until that releases it or the lease expires."""
+    def close(self) -> None:
+        """Ends all waits and holds. The lock of a running block stays taken, until the block ends or it expires."""
+        calls = self._end_waits()
+        for lease in list(self.open):
+            # A block cannot begin after the end of its lease, so the order of these tests matters.
+            if lease.is_live() and lease.end("the client was closed") and not lease.is_in_block:
+                self.open.discard(lease)
+                if not self.kept.keep(lease):
+                    calls.append(partial(self.release, lease.request, lease.token))
+        self._finish(calls)
+
+    def end_program(self) -> None:
+        """Ends all waits, and frees the locks unless something can continue their work."""
+        calls = self._end_waits()
+        leases = [it for it in list(self.open) if it.is_live() and (it.worker or not it.is_in_block)]
+        work = remaining_work() if leases or self.kept.locks else ""
+        calls += [it.release for it in list(self.kept.locks) if not work or not it.is_needed()]
+        for lease in leases:
+            if work:
+                log.warning("%s stays taken until it expires, because %s can still work", lease.request.title, work)
+            else:
+                lease.writes.clear()
+                calls.append(lease.begin_release())
+        self._finish(calls)
+
+    def _end_waits(self) -> list[Callable[[], object]]:
+        """Returns the calls that tell the cluster."""
         with self.lock:
             self.is_closed = True
             waits = [it for queue in self.queues.values() for it in queue if not it.lease]
-            leases = list(self.open) if ends_holds else []
         for wait in waits:
             wait.interrupt()
-        for lease in leases:
-            lease.end("the client was closed")
+        return [partial(self.abandon, it.request) for it in waits]
+
+    def _finish(self, calls: list[Callable[[], object]]) -> None:
         end = now() + self.timeout
-        for wait in waits:
+        for call in calls:
             if now() < end:
-                self.abandon(wait.request)
+                with suppress(LockLost):
+                    call()
         self.route.close()
 
 
@@ -104,6 +133,7 @@ class Acquire:
         value: str = "",
         label: str | None = None,
         progress_within: Seconds | None = None,
+        max_hold: Seconds | None = None,
     ) -> None:
         for name in names:
             if not isinstance(name, str):
@@ -114,7 +144,9 @@ class Acquire:
         self.lease: Lease | None = None
         self._process, self._is_renewed = process, is_renewed
         self._max_wait = math.inf if wait is None else seconds("wait", wait, 0)
-        self._end = now() + self._max_wait
+        self._worker, self._started = current_worker(), now()
+        self._end = self._started + self._max_wait
+        self._max_hold = math.inf if max_hold is None else seconds("max_hold", max_hold, 0.001)
         self._progress = math.inf if progress_within is None else seconds("progress_within", progress_within, 0.001)
         self._turn, self._cancelled = Signal(), Signal()
         self._is_queued = False
@@ -178,6 +210,7 @@ class Acquire:
         """Sends one request, and sets `lease` after a grant. The time limit for finding a node began at `started`."""
         self._pause = 0
         self._check_wanted()
+        self._process.kept.make_way(self._worker, self.request.names, now() - self._started)
         if self._left() and not self._turn.is_set():
             return
         is_open = self._left() > 0 and self._process.open_waits.acquire(blocking=False)
@@ -231,7 +264,7 @@ class Acquire:
             if self._is_overdue():
                 raise Unavailable(f"the answers take more than half of the TTL of {self.request.ttl} s", "UNAVAILABLE")
             return  # the same request renews the lease or reports its end
-        lease = Lease(self._process, self.request, answer, self._progress)
+        lease = Lease(self._process, self.request, answer, self._progress, self._max_hold)
         with self._process.lock:  # so that `cancel` and `close` either prevent the hold or find it
             if self._is_over():
                 return

@@ -12,9 +12,10 @@ from urllib.parse import urlencode
 
 from ._acquire import Acquire, ElectOptions, Options, Process, Seconds, TryOptions, name_list, seconds
 from ._errors import NotAcquired, Unavailable
-from ._held import Held, Mutex
-from ._leases import log
+from ._held import Held
+from ._mutex import Mutex
 from ._nodes import Json, Nodes, parse_endpoints, setting, tls_context
+from ._workers import log
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -104,6 +105,7 @@ class Client:
         value: str = "",
         label: str | None = None,
         progress_within: Seconds | None = None,
+        max_hold: Seconds | None = None,
     ) -> Held:
         """Takes a lock now, and renews it until it is released. Use the result in one `with` statement.
 
@@ -114,8 +116,9 @@ class Client:
         value: a text that others can read with `leader`.
         label: describes the holder to people.
         progress_within: renews the lock only while `Held.progress` is called at least this often, in seconds.
+        max_hold: the seconds after which the lock is lost, so that work that never ends does not keep it.
         """
-        options = ttl, wait, shared, capacity, permits, value, label, progress_within
+        options = ttl, wait, shared, capacity, permits, value, label, progress_within, max_hold
         return Held(Acquire(self._process(), [name], True, *options).run())
 
     def try_lock(self, name: str, *, wait: Seconds = 0, **options: Unpack[TryOptions]) -> Held | None:
@@ -180,9 +183,9 @@ class Client:
         return self._nodes.call(self._process().route, f"{path}?{urlencode(query)}", None, self._timeout).body
 
     def close(self) -> None:
-        """Ends all waits, and reports all locks as lost.
+        """Ends all waits, reports all locks as lost, and releases them.
 
-        It frees no lock, because work can still rely on it. The end of its block or `release` does that, or it expires.
+        The lock of a running block stays taken until the block ends or it expires. A `lease` stays too.
         """
         self._process().close()
 
@@ -215,7 +218,6 @@ def _leader(answer: Json) -> Leader | None:
 
 
 @atexit.register
-def _leave_queues() -> None:
-    """Frees no held lock: threads and child processes can continue its work, and no list of them is complete."""
+def _end_program() -> None:
     for client in list(_clients):
-        client._process().close(ends_holds=False)
+        client._process().end_program()

@@ -1,5 +1,7 @@
 """The errors of the client."""
 
+from __future__ import annotations
+
 
 class HoldfastError(Exception):
     """A failure with its `reason`, such as LIMIT_REACHED. `may_have_happened` tells if it can have had an effect."""
@@ -36,6 +38,15 @@ class UsageError(HoldfastError, RuntimeError):
 
 class StaleToken(HoldfastError):
     """A guard has refused a write, because the resource has seen a newer token. Stop the work."""
+
+    token: int | None = None
+    """The token of the refused write."""
+    newest: int | None = None
+    """The newest token of the resource, if the guard knows it. It equals `token` after a refusal by `once`."""
+
+
+class HoldEnded(StaleToken, LockLost):
+    """A guard has refused a write, because its lock was lost or released. A program can catch either base class."""
 
 
 class RowMissing(HoldfastError):

@@ -1,29 +1,16 @@
-"""What a program sees of its locks."""
+"""What a program sees of a grant."""
 
 from __future__ import annotations
 
-import functools
-import inspect
-import os
 import sys
 import threading
 import warnings
-from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
-from concurrent.futures import Future
-from types import FrameType, MethodType
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
+from collections.abc import Callable
+from typing import TYPE_CHECKING
 
-from ._acquire import Options, Seconds
-from ._errors import LockLost, NotAcquired, UsageError
-from ._leases import Lease, Notice, Worker, has_ended
+from ._errors import LockLost, UsageError
+from ._leases import Lease, Notice
 from ._nodes import now
-
-if TYPE_CHECKING:
-    from ._client import Client
-
-F = TypeVar("F", bound=Callable[..., Any])
-H = TypeVar("H", bound="HeldState")
-Caller = tuple[int, Worker]  # with the id of its process
 
 
 class HeldState:
@@ -137,161 +124,3 @@ class Held(HeldState):
         def __call__(self, _):
             self.release()
             raise UsageError("`lock` acquires at once, so it is no decorator; write `@locks.mutex(name)`")
-
-
-class MutexState(Generic[H]):
-    """What `holdfast.Mutex` and `holdfast.aio.Mutex` have in common: the grant of each thread or task."""
-
-    _WORKER, _BLOCK = "thread", "`with lock:`"
-
-    def __init__(self, name: str, options: Options) -> None:
-        self.name, self._options = name, options
-        self._held: dict[Caller, H] = {}
-        self._generators: dict[Caller, FrameType] = {}
-
-    @staticmethod
-    def _caller() -> Caller:
-        return os.getpid(), threading.current_thread()
-
-    @property
-    def held(self) -> H:
-        """The grant of the calling thread or task, with its token."""
-        return self._grant_of(self._caller())
-
-    def _grant_of(self, caller: Caller) -> H:
-        if caller not in self._held:
-            raise UsageError(f"this {self._WORKER} has not acquired {self.name}; write {self._BLOCK}")
-        return self._held[caller]
-
-    def _request(self, caller: Caller, blocking: bool = True, timeout: Seconds | None = None) -> Options:
-        options = self._options.copy()
-        if is_attempt(blocking, timeout):
-            options["wait"] = timeout if blocking else 0
-        if caller in self._held:
-            problem = f"this {self._WORKER} holds {self.name} already, and the lock is not reentrant"
-            if options.get("wait") == 0:
-                raise NotAcquired(problem, "HELD")
-            raise UsageError(problem + "; pass `lock.held` on instead")
-        return options
-
-    def _await_release(self, caller: Caller, frame: FrameType) -> None:
-        """Records who can release the grant of an `acquire`. A generator can continue in any thread or task."""
-        if frame.f_code.co_flags & (inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR):
-            self._generators[caller] = frame
-        else:
-            lease = self._held[caller]._lease
-            lease.worker = caller[1]
-            lease.ended.listen(lambda: self._forget_if_ended(caller))
-
-    def _forget_if_ended(self, caller: Caller) -> None:
-        if has_ended(caller[1]):
-            self._held.pop(caller, None)
-
-    def _releaser(self, frame: FrameType) -> Caller:
-        return next((caller for caller, it in self._generators.copy().items() if it is frame), self._caller())
-
-    def _leave(self, caller: Caller) -> H:
-        if caller not in self._held:  # the child of a fork can leave the block of its parent
-            caller = next((it for it in list(self._held) if it[1] is caller[1]), caller)
-        held = self._grant_of(caller)
-        self._generators.pop(caller, None)
-        del self._held[caller]
-        return held
-
-
-def is_attempt(blocking: bool, timeout: Seconds | None) -> bool:
-    """Tells whether the caller of `acquire` expects that it can return false."""
-    return not blocking or timeout not in (-1, None)
-
-
-class BoundAtEntry:
-    """The `__exit__` of a mutex, which ends the grant of the thread or task that has entered the block.
-
-    A generator can leave its block in another one. But `with` and exit stacks look this method up at the entry.
-    """
-
-    def __init__(self, leave: Callable[[Any, Any], object]) -> None:
-        self._leave = leave
-
-    def __get__(self, mutex: MutexState[Any] | None, kind: type[MutexState[Any]]) -> object:
-        caller = kind._caller()
-
-        def leave(own: MutexState[Any], error: type[BaseException] | None, *_: object) -> object:
-            return self._leave(own._leave(caller), error)
-
-        return leave if mutex is None else MethodType(leave, mutex)
-
-
-class Mutex(MutexState[Held]):
-    """A reusable lock like `threading.Lock`, and a decorator. Each thread gets its own grant, and releases it."""
-
-    def __init__(self, client: Client, name: str, options: Options) -> None:
-        super().__init__(name, options)
-        self._client = client
-
-    def acquire(self, blocking: bool = True, timeout: Seconds | None = -1) -> bool:
-        """Returns false only with `blocking=False` or a `timeout`. After the option `wait`, it raises `NotAcquired`."""
-        try:
-            self._enter(blocking, timeout)
-        except NotAcquired:
-            if is_attempt(blocking, timeout):
-                return False
-            raise
-        self._await_release(self._caller(), sys._getframe(1))
-        return True
-
-    def _enter(self, blocking: bool = True, timeout: Seconds | None = None) -> Held:
-        options = self._request(self._caller(), blocking, timeout)
-        held = self._held[self._caller()] = self._client.lock(self.name, **options).__enter__()
-        return held
-
-    def release(self) -> None:
-        """Releases the grant of the calling thread or generator, and raises `LockLost` if it was lost before."""
-        self._leave(self._releaser(sys._getframe(1))).release()
-
-    def locked(self) -> bool:
-        """Asks the cluster whether any client holds the lock."""
-        return self._client.leader(self.name) is not None
-
-    def __enter__(self) -> Held:
-        return self._enter()
-
-    if TYPE_CHECKING:
-
-        def __exit__(self, *_: object) -> None: ...
-
-    else:
-        __exit__ = BoundAtEntry(Held.__exit__)
-
-    def __call__(self, function: F) -> F:
-        """Runs each call of a function under the lock."""
-        if inspect.isclass(function):
-            raise UsageError(f"a lock on the class {function.__name__} would protect no method; decorate each method")
-        kinds = inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction
-        if any(is_kind(inspect.unwrap(function)) for is_kind in kinds):
-            raise too_late(function)
-
-        @functools.wraps(function)
-        def locked(*arguments: Any, **keywords: Any) -> Any:
-            with self:
-                return finished(function, function(*arguments, **keywords))
-
-        return cast(F, locked)
-
-
-def finished(function: object, result: object) -> object:
-    """Returns the result of a decorated function, unless it stands for work that has not been done yet."""
-    lazy = Generator, AsyncGenerator, Awaitable, Future, map, filter
-    is_generator_block = type(result).__module__ == "contextlib" and hasattr(result, "gen")
-    if not isinstance(result, lazy) and not is_generator_block:
-        return result
-    if isinstance(result, Coroutine):
-        result.close()
-    raise too_late(function)
-
-
-def too_late(function: object) -> UsageError:
-    return UsageError(
-        f"the work of {getattr(function, '__name__', function)} would run after the release; return a finished result,"
-        " write `with lock:` inside a generator, and use `holdfast.aio` for `async def`"
-    )

@@ -3,25 +3,20 @@
 from __future__ import annotations
 
 import base64
-import logging
+import copy
 import math
 import os
 import sys
 import threading
 import time
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, NamedTuple, Union
+from typing import NamedTuple
 
 from . import _timing as timing
+from ._commits import FencedWrite, KeptLocks
 from ._errors import HoldfastError, LockLost, Unavailable, UsageError
 from ._nodes import Answer, Json, Nodes, Route, now
-
-if TYPE_CHECKING:
-    import asyncio
-
-Worker = Union[threading.Thread, "asyncio.Task[Any]"]
-
-log = logging.getLogger("holdfast")
+from ._workers import Worker, has_ended, has_returned, log
 
 _MAX_RENEWALS = 500  # in one request, so that long names fit
 _MAX_GIVE_WAY_SECONDS = 0.25
@@ -68,18 +63,22 @@ class Request:
 class Lease:
     """A granted request with its deadline. Any thread can use it."""
 
-    def __init__(self, leases: Leases, request: Request, grant: Answer, progress_within: float) -> None:
+    def __init__(
+        self, leases: Leases, request: Request, grant: Answer, progress_within: float, max_hold: float
+    ) -> None:
         granted = grant.body["granted"]
         self.request, self.token = request, int(granted["token"])
         self.ended, self.revoked = Signal(), Signal()
         self.notice: Notice | None = None
         self.worker: Worker | None = None
-        """The only thread or task that can release the lock, if others cannot."""
+        """The thread or task that has called `acquire` of a mutex, and must release it."""
+        self.writes: list[FencedWrite] = []
         self.is_in_block = False
         self.progressed_at = now()
         self.refused_at: float | None = None
         self.group: RenewalGroup | None = None
-        self._leases, self._cluster_id, self._progress_within = leases, grant.cluster_id, progress_within
+        self.leases, self._cluster_id, self._progress_within = leases, grant.cluster_id, progress_within
+        self._last_deadline = now() + max_hold
         self._cause = ""
         self._is_released = False
         self.extend(grant.sent, [it["notice"] for it in granted.get("holds", [granted]) if "notice" in it])
@@ -87,7 +86,7 @@ class Lease:
     def extend(self, sent: float, notices: list[Json]) -> None:
         seconds = min([self.request.ttl, *(int(it.get("remainingMs", 0)) / 1000 for it in notices)])
         self.renewed_at, self.refused_at = sent, None
-        self.deadline = sent + timing.usable_time(seconds)
+        self.deadline = min(sent + timing.usable_time(seconds), self._last_deadline)
         if notices and not self.notice:
             self.notice = Notice(notices[0].get("reason", ""), notices[0].get("by", ""))
             self.revoked.set()
@@ -100,10 +99,12 @@ class Lease:
         return now() - self.progressed_at <= self._progress_within
 
     def is_live(self) -> bool:
-        if self._leases.route.is_inherited:
+        if self.leases.route.is_inherited:
             return False
-        if self._cluster_id not in ("", self._leases.nodes.cluster_id):
+        if self._cluster_id not in ("", self.leases.nodes.cluster_id):
             self.lose("its cluster was replaced")
+        elif now() >= self.deadline == self._last_deadline:
+            self.lose("it was held for longer than max_hold")
         elif now() >= self.deadline:
             cause = "its lease was not renewed in time" if self.is_active() else "its holder reported no progress"
             self.lose(f"it was revoked ({self.notice.reason})" if self.notice else cause)
@@ -111,7 +112,7 @@ class Lease:
 
     def is_renewed(self) -> bool:
         """Takes no lock, so that a finalizer can call it."""
-        return not self._cause and not self._leases.route.is_inherited
+        return not self._cause and not self.leases.route.is_inherited
 
     def is_held(self) -> bool:
         """Like `is_live`, for the threads of the program."""
@@ -128,22 +129,33 @@ class Lease:
 
     def lose(self, cause: str) -> None:
         if self.end(cause):
-            self._leases.open.discard(self)
+            self.leases.open.discard(self)
 
     def end(self, cause: str) -> bool:
         """Stops the renewal and tells the program, unless this has happened before."""
-        with self._leases.lock:
+        with self.leases.lock:
             if self._cause:
                 return False
             self._cause = cause
         self.ended.set()
         return True
 
+    def stop(self) -> bool:
+        """Ends the hold as a release does. Returns false if it had ended before."""
+        return self.is_live() and self.end(_RELEASED)
+
+    def successor(self) -> Lease:
+        """Returns a lease that continues this one, after this one has ended for the program."""
+        lease = copy.copy(self)
+        lease.ended, lease.revoked, lease.worker, lease.writes = Signal(), Signal(), None, []
+        lease._cause, lease.progressed_at = "", now()
+        return lease
+
     def enter(self, right_form: str) -> None:
         """Gives the lock to a block, which must be the only one."""
-        if self._leases.route.is_inherited:
+        if self.leases.route.is_inherited:
             raise self.error()
-        with self._leases.lock:
+        with self.leases.lock:
             if self.is_in_block or self._is_released:
                 raise UsageError(
                     f"{self.request.title} was acquired once, and another block has used that; write {right_form} for"
@@ -156,18 +168,19 @@ class Lease:
 
     def begin_release(self) -> Callable[[], None]:
         """Ends the hold in this process. Returns the step that tells the cluster and raises `LockLost` after a loss."""
-        if self._leases.route.is_inherited:
+        if self.leases.route.is_inherited:
             return lambda: None
-        with self._leases.lock:
+        with self.leases.lock:
             if self._is_released:
                 return lambda: None
             self._is_released, self.is_in_block = True, False
-        was_held = self.is_live() and self.end(_RELEASED)
+        was_held = self.stop()
+        # The end of the interpreter also closes the blocks of suspended generators, whose work has not ended.
+        stays_taken = sys.is_finalizing() or (was_held and self.leases.kept.keep(self))
 
         def finish() -> None:
-            # The end of the interpreter also closes the blocks of suspended generators, whose work has not ended.
-            was_known = sys.is_finalizing() or self._leases.release(self.request, self.token)
-            self._leases.open.discard(self)
+            was_known = stays_taken or self.leases.release(self.request, self.token)
+            self.leases.open.discard(self)
             if not was_held:
                 raise self.error()
             if not was_known:
@@ -177,13 +190,12 @@ class Lease:
 
     def check_worker(self) -> None:
         """Lets the lease expire if nobody can release it. The worker can have passed its work on, so it stays taken."""
-        if self.worker and has_ended(self.worker):
+        if self.worker and has_returned(self.worker):
+            log.warning("%s stays held after its task has ended, until another task releases it", self.request.title)
+            self.worker = None
+        elif self.worker and has_ended(self.worker):
             log.warning("%s expires, because its thread or task has ended without `release()`", self.request.title)
             self.lose("its thread or task has ended without a release")
-
-
-def has_ended(worker: Worker) -> bool:
-    return worker not in threading.enumerate() if isinstance(worker, threading.Thread) else worker.done()
 
 
 class Leases:
@@ -196,6 +208,7 @@ class Leases:
         """Guards short steps only. Under gevent it can be a native lock, so its holder must never wait."""
         self.open: set[Lease] = set()
         self.groups: dict[float, RenewalGroup] = {}
+        self.kept = KeptLocks(self)
 
     def renew(self, lease: Lease) -> None:
         shortest_ttl = 4.0 ** math.floor(math.log(lease.request.ttl, 4))
@@ -260,7 +273,7 @@ class RenewalGroup:
                     if not self.members and not self._is_over:
                         self._stop()
                 step(list(self.members))
-            except Exception:
+            except Exception:  # noqa: BLE001 (the other leases still need this thread)
                 log.exception("%s failed", threading.current_thread().name)
                 time.sleep(self._tick)
         self._route.close()

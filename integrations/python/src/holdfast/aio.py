@@ -18,11 +18,23 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from . import _client
 from ._acquire import MAX_OPEN_WAITS, Acquire, ElectOptions, Options, Seconds, TryOptions, name_list
 from ._client import Leader, LockInfo
-from ._errors import Denied, HoldfastError, InvalidArgument, LockLost, NotAcquired, Unavailable, UsageError
-from ._held import BoundAtEntry, Caller, F, HeldState, MutexState, finished, is_attempt, too_late
+from ._errors import (
+    Denied,
+    HoldfastError,
+    InvalidArgument,
+    LockLost,
+    NotAcquired,
+    RowMissing,
+    StaleToken,
+    Unavailable,
+    UsageError,
+)
+from ._held import HeldState
 from ._leases import Lease, Signal
+from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
 from ._nodes import now
-from ._syntax import handles_none
+from ._try_block import accepts_none
+from ._workers import Worker, current_worker
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -36,6 +48,8 @@ __all__ = [
     "LockLost",
     "Mutex",
     "NotAcquired",
+    "RowMissing",
+    "StaleToken",
     "Unavailable",
     "UsageError",
     "connect",
@@ -147,20 +161,22 @@ class _Locking(_Call[_T]):
     """A call for `await`, for one `async with`, or for use as a decorator."""
 
     def __aenter__(self) -> Coroutine[Any, Any, _T]:
-        block = sys._getframe(1)
-        return self._enter(self._begin(), block.f_code.co_filename, block.f_lineno)
+        return self._enter(self._begin(), False)
 
-    async def _enter(self, acquire: Awaitable[_T], file: str, line: int) -> _T:
+    async def _enter(self, acquire: Awaitable[_T], can_be_none: bool) -> _T:
         self._held = held = await acquire
         if isinstance(held, Held):
             await held.__aenter__()
-        elif not handles_none(file, line):
-            raise NotAcquired(
-                "another client holds the lock, and this block would run without it; write"
-                f" `held = await {self._text}`, and then `if held: async with held:`",
-                "HELD",
-            )
+        elif not can_be_none:
+            problem = "another client holds the lock, and this block would run without it"
+            raise NotAcquired(f"{problem}; write `async with {self._text} as held:` and `if held:`", "HELD")
         return held
+
+    def __bool__(self) -> bool:
+        """Is true, for a program that chooses its context manager with `or`."""
+        if not self._running:
+            warnings.warn(f"{self._text} is true, but has not taken the lock yet", RuntimeWarning, stacklevel=2)
+        return True
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
         if isinstance(self._held, Held):
@@ -171,6 +187,16 @@ class _Locking(_Call[_T]):
         return _decorate(function, lambda: _Locking(self._text, self._start))
 
 
+class _Trying(_Locking[_T]):
+    """A call whose result can be None."""
+
+    def __aenter__(self) -> Coroutine[Any, Any, _T]:
+        can_be_none = accepts_none(sys._getframe(1))
+        return self._enter(self._begin(), can_be_none)
+
+    __bool__ = _Call.__bool__
+
+
 def _decorate(function: F, block: Callable[[], Any]) -> F:
     if inspect.isasyncgenfunction(inspect.unwrap(function)):
         raise too_late(function)
@@ -179,7 +205,12 @@ def _decorate(function: F, block: Callable[[], Any]) -> F:
     async def locked(*arguments: Any, **keywords: Any) -> Any:
         async with block():
             result = function(*arguments, **keywords)
-            return finished(function, await result if inspect.isawaitable(result) else result)
+            if inspect.isawaitable(result):
+                result = await result
+        if works_later(result):
+            problem = f"{locked.__name__} has returned a {type(result).__name__}, whose further work has no lock"
+            warnings.warn(problem, RuntimeWarning, stacklevel=2)
+        return result
 
     return cast(F, locked)
 
@@ -231,32 +262,29 @@ class Mutex(MutexState[Held]):
         self._client = client
 
     @staticmethod
-    def _caller() -> Caller:
-        with suppress(RuntimeError):  # no event loop runs
-            return os.getpid(), asyncio.current_task() or threading.current_thread()
-        return os.getpid(), threading.current_thread()
+    def _worker() -> Worker:
+        return current_worker()
 
     def acquire(self, blocking: bool = True, timeout: Seconds | None = None) -> Coroutine[Any, Any, bool]:
         """Returns false only with `blocking=False` or a `timeout`. After the option `wait`, it raises `NotAcquired`."""
-        caller, frame = self._caller(), sys._getframe(1)  # `wait_for` can run the call in another task
+        owner = self._owner(sys._getframe(1))  # `wait_for` can run the call in another task
 
         async def run() -> bool:
-            entry = self._enter(caller, blocking, timeout)
+            entry = self._enter(owner, blocking, timeout)
             if not await (_or_none(entry) if is_attempt(blocking, timeout) else entry):
                 return False
-            self._await_release(caller, frame)
+            self._await_release(owner)
             return True
 
         return _Call("lock.acquire()", run)
 
-    async def _enter(self, caller: Caller, blocking: bool = True, timeout: Seconds | None = None) -> Held:
-        held = await self._client._hold([self.name], self._request(caller, blocking, timeout))
-        self._held[caller] = await held.__aenter__()
-        return held
+    async def _enter(self, owner: Owner, blocking: bool = True, timeout: Seconds | None = None) -> Held:
+        held = await self._client._hold([self.name], self._request(owner, blocking, timeout))
+        return self._add(owner, await held.__aenter__())
 
     def release(self) -> asyncio.Future[None]:
         """Releases the grant of the calling task or generator, like `Held.release`."""
-        return self._leave(self._releaser(sys._getframe(1))).release()
+        return self._leave(self._owner(sys._getframe(1))).release()
 
     def locked(self) -> Coroutine[Any, Any, bool]:
         """Asks the cluster whether any client holds the lock."""
@@ -267,7 +295,7 @@ class Mutex(MutexState[Held]):
         return _Call("lock.locked()", run)
 
     def __aenter__(self) -> Coroutine[Any, Any, Held]:
-        return self._enter(self._caller())
+        return self._enter(self._owner(sys._getframe(1)))
 
     if TYPE_CHECKING:
 
@@ -321,9 +349,9 @@ class Client:
         return _Locking("locks.lock(name)", lambda: self._hold([name], options))
 
     def try_lock(self, name: str, *, wait: Seconds = 0, **options: Unpack[TryOptions]) -> _Locking[Held | None]:
-        """Gives None if another client holds the lock. A block without `if held:` gets `NotAcquired` instead."""
+        """Gives None if another client holds the lock. A block that cannot test this gets `NotAcquired`."""
         every = dict(options, wait=wait)
-        return _Locking("locks.try_lock(name)", lambda: _or_none(self._hold([name], every)))
+        return _Trying("locks.try_lock(name)", lambda: _or_none(self._hold([name], every)))
 
     def lock_all(self, names: Iterable[str], **options: Unpack[Options]) -> _Locking[Held]:
         return _Locking("locks.lock_all(names)", functools.partial(self._hold, name_list(names), options))

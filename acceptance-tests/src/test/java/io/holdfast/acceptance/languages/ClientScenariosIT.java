@@ -387,16 +387,16 @@ class ClientScenariosIT {
         all.forEach(it -> assertThat(look(it.own("working"))).isPresent());
         all(all, "await-loss working*", "ok");
         all(all, "held without-block*", "false");
-        all.forEach(it -> assertThat(look(it.own("without-block"))).isPresent());
-        // The Java client has no connection left, so its lease expires.
+        // The Java client has no connection left, so its leases expire.
         List<Driver> releasing = all.subList(1, all.size());
+        releasing.forEach(it -> assertThat(look(it.own("without-block"))).isEmpty());
         all(releasing, "end working*", "LockLost false: .*closed");
         releasing.forEach(it -> assertThat(look(it.own("working"))).isEmpty());
     }
 
     @Test
-    void the_usual_forms_and_the_guards_work_in_python() throws Exception {
-        run("$python $from/python/tests/forms.py; $python $from/python/tests/guards.py");
+    void the_usual_forms_work_in_python_with_real_nodes_and_with_the_double() throws Exception {
+        run("$python $from/python/tests/forms.py; cd $from/python/examples; $python -m unittest unit_test");
     }
 
     @Test
@@ -430,7 +430,7 @@ class ClientScenariosIT {
         all(all, "cancel busy", "ok");
         assertThat(waiters("busy")).isZero();
 
-        all(all, "lock interrupted* ttl=600", TOKEN);
+        all(all, "begin interrupted*", "ok");
         all.forEach(it -> it.send("lock busy ttl=600"));
         await(() -> waiters("busy") == all.size());
         for (Driver driver : all) {
@@ -442,17 +442,19 @@ class ClientScenariosIT {
     }
 
     @Test
-    void an_error_in_a_block_releases_the_lock_but_the_end_of_the_program_does_not() throws Exception {
+    void an_error_in_a_block_releases_its_lock_and_the_end_of_the_program_those_without_a_block() throws Exception {
         List<Driver> all = httpClients();
 
         all(all, "fail failed", "failed: .*");
         assertThat(look("failed")).isEmpty();
 
         all(all, "lock forgotten* ttl=600", TOKEN);
+        all(all, "begin unfinished*", "ok");
         for (Driver driver : all) {
             driver.endInput();
             assertThat(driver.awaitExit()).isZero();
-            assertThat(look(driver.own("forgotten"))).isPresent();
+            assertThat(look(driver.own("forgotten"))).isEmpty();
+            assertThat(look(driver.own("unfinished"))).isPresent();
         }
     }
 
@@ -469,7 +471,7 @@ class ClientScenariosIT {
     }
 
     @Test
-    void all_clients_lose_the_lock_of_a_hung_worker_and_a_revoked_one() throws Exception {
+    void all_clients_lose_the_lock_of_a_hung_worker_an_endless_one_and_a_revoked_one() throws Exception {
         List<Driver> all = allClients(settings());
         List<String> tokens = all(all, "lock revoked* ttl=15", TOKEN);
         try (HoldfastClient operator = connect(cluster)) {
@@ -480,6 +482,7 @@ class ClientScenariosIT {
             }
         }
         all(all, "lock hung* ttl=4 progress_within=2", TOKEN);
+        all(all, "lock endless* ttl=600 max_hold=3", TOKEN);
         all(all, "work hung* 5", "true");
         List<Driver> withoutJava = all.subList(1, all.size());
         all(withoutJava, "lock blocked* ttl=4", TOKEN);
@@ -489,6 +492,8 @@ class ClientScenariosIT {
 
         all(all, "await-loss hung*", "ok");
         all(all, "release hung*", "LockLost false: .* no progress.*");
+        all(all, "await-loss endless*", "ok");
+        all(all, "release endless*", "LockLost false: .* longer than .*");
         all(all, "await-loss revoked*", "ok");
         all(all, "release revoked*", "LockLost false: .* (was revoked|has ended it|no longer holds it).*");
     }

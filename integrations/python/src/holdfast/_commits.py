@@ -1,0 +1,105 @@
+"""Keeps a lock until the transactions of its fenced writes have ended."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+from typing import TYPE_CHECKING, NamedTuple
+
+from ._workers import current_worker, has_ended, log
+
+if TYPE_CHECKING:
+    from ._leases import Lease, Leases
+    from ._workers import Worker
+
+_FIRST_PAUSE, _MAX_PAUSE = 0.002, 0.05
+_RIGHT_FORM = "put the whole transaction inside the block of the lock"
+
+_warned: set[str] = set()
+
+
+class FencedWrite(NamedTuple):
+    """A write in a transaction that the application ends."""
+
+    resource: str
+    is_open: Callable[[], bool]
+    """Any thread can call it."""
+    transaction: object | None
+    """Stands for this very transaction. It is None for a driver that only says whether there is any."""
+
+
+class KeptLock:
+    """A lock that the program has released, and that stays renewed until its transactions have ended."""
+
+    def __init__(self, leases: Leases, lease: Lease, writes: list[FencedWrite]) -> None:
+        self.lease, self.worker = lease, current_worker()
+        self._leases, self._writes = leases, writes
+        self._releasing = threading.Lock()
+
+    def is_needed(self) -> bool:
+        return any(it.is_open() for it in self._writes)
+
+    def watch(self) -> None:
+        """Polls, because no library reports each end of a transaction after it has happened."""
+        pause = _FIRST_PAUSE
+        while self.is_needed() and self.lease.is_live():
+            time.sleep(pause)
+            pause = min(1.2 * pause, _MAX_PAUSE)
+        loss = None if self.lease.is_live() else self.lease.loss()
+        self.release(str(loss) if loss else "")
+
+    def release(self, cause: str = "") -> None:
+        """Returns when the cluster has got the release, also if another thread sends it."""
+        if self._leases.route.is_inherited:
+            return
+        with self._releasing:
+            if self in self._leases.kept.locks:
+                if cause and self.is_needed():
+                    log.warning("%s ends before its commit (%s); %s", self.lease.request.title, cause, _RIGHT_FORM)
+                self.lease.stop()
+                self._leases.release(self.lease.request, self.lease.token)
+                self._leases.kept.locks.discard(self)
+
+
+class KeptLocks:
+    """The kept locks of one client in one process."""
+
+    def __init__(self, leases: Leases) -> None:
+        self.locks: set[KeptLock] = set()
+        self._leases = leases
+
+    def keep(self, lease: Lease) -> bool:
+        """Takes over a lease that has just ended for the program. Returns false if it can be released now."""
+        writes = [it for it in lease.writes if it.is_open()]
+        for it in writes:
+            if not it.transaction and it.resource not in _warned:
+                _warned.add(it.resource)
+                log.warning(
+                    "%s is released while the connection that wrote to %s is in a transaction. If that write is not"
+                    " committed yet, the next holder reads old data; %s",
+                    *(lease.request.title, it.resource, _RIGHT_FORM),
+                )
+        writes = [it for it in writes if it.transaction]
+        if not writes:
+            return False
+        kept = KeptLock(self._leases, lease.successor(), writes)
+        self.locks.add(kept)
+        self._leases.renew(kept.lease)
+        threading.Thread(target=kept.watch, name="holdfast-commit", daemon=True).start()
+        return True
+
+    def release_finished(self, token: int) -> None:
+        """Lets the thread that has committed release the lock, so that it is free when the commit returns."""
+        for it in list(self.locks):
+            if it.lease.token == token and not it.is_needed():
+                it.release()
+
+    def make_way(self, worker: Worker, names: list[str], waited: float) -> None:
+        """Releases the locks that are in the way of an acquire, whose transaction would otherwise wait for itself."""
+        for it in list(self.locks):
+            is_wanted = not set(names).isdisjoint(it.lease.request.names)
+            if is_wanted and (it.worker is worker or not it.is_needed()):
+                it.release("its transaction takes it again")
+            elif waited > it.lease.request.ttl and (it.worker is worker or (is_wanted and has_ended(it.worker))):
+                it.release(f"its transaction waits for {', '.join(names)}")

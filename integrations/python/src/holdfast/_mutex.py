@@ -1,0 +1,209 @@
+"""The reusable lock, and who owns each of its grants."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+import os
+import sys
+import threading
+from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
+from concurrent.futures import Future
+from contextvars import ContextVar
+from types import FrameType, MethodType
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, Union, cast
+
+from ._acquire import Options, Seconds
+from ._errors import NotAcquired, UsageError
+from ._held import Held, HeldState
+from ._try_block import outside_contextlib
+from ._workers import Worker, has_ended, has_returned
+
+if TYPE_CHECKING:
+    from ._client import Client
+
+F = TypeVar("F", bound=Callable[..., Any])
+H = TypeVar("H", bound=HeldState)
+Owner = tuple[int, Union[Worker, FrameType]]  # the id of a process, and a thread, a task or the frame of a generator
+
+# The code that has started a generator can use its grant, as in the block of a `contextmanager`. A server gives each
+# request its own context, so other requests in the same thread cannot.
+_lent: ContextVar[tuple[tuple[Worker, HeldState], ...]] = ContextVar("holdfast_lent_grants", default=())
+
+
+class MutexState(Generic[H]):
+    """What `holdfast.Mutex` and `holdfast.aio.Mutex` have in common: the grant of each thread, task or generator."""
+
+    _WORKER, _BLOCK = "thread", "`with lock:`"
+
+    def __init__(self, name: str, options: Options) -> None:
+        self.name, self._options = name, options
+        self._held: dict[Owner, H] = {}
+
+    @staticmethod
+    def _worker() -> Worker:
+        return threading.current_thread()
+
+    @classmethod
+    def _owner(cls, caller: FrameType) -> Owner:
+        """A generator owns its grant, because it can continue in any thread or task while they do other work."""
+        frame = outside_contextlib(caller)
+        is_generator = frame.f_code.co_flags & (inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR)
+        return os.getpid(), frame if is_generator else cls._worker()
+
+    def _running_owner(self) -> Owner | None:
+        """Returns the generator that runs the present code, or else its thread or task, if that has a grant."""
+        frame: FrameType | None = sys._getframe()
+        while frame and (os.getpid(), frame) not in self._held:
+            frame = frame.f_back
+        owner = os.getpid(), frame or self._worker()
+        return owner if owner in self._held else None
+
+    def _visible_owner(self) -> Owner:
+        grants = self._held.copy()
+        lent = [held for worker, held in reversed(_lent.get()) if worker is self._worker()]
+        owners = [self._running_owner(), *(owner for held in lent for owner in grants if grants[owner] is held)]
+        # A task can acquire for the task that awaits it, as under `gather`.
+        returned = [it for it in grants if not isinstance(it[1], FrameType) and has_returned(it[1])]
+        for owner in owners + (returned if len(returned) == 1 else []):
+            if owner and owner[0] == os.getpid():
+                return owner
+        raise UsageError(f"this {self._WORKER} has not acquired {self.name}; write {self._BLOCK}")
+
+    @property
+    def held(self) -> H:
+        """The grant of the calling thread, task or generator, with its token."""
+        return self._held[self._visible_owner()]
+
+    def _request(self, owner: Owner, blocking: bool, timeout: Seconds | None) -> Options:
+        options = self._options.copy()
+        if is_attempt(blocking, timeout):
+            options["wait"] = timeout if blocking else 0
+        if owner in self._held or self._running_owner():
+            problem = f"this {self._WORKER} holds {self.name} already, and the lock is not reentrant"
+            if options.get("wait") == 0:
+                raise NotAcquired(problem, "HELD")
+            raise UsageError(problem + "; pass `lock.held` on instead")
+        return options
+
+    def _add(self, owner: Owner, held: H) -> H:
+        self._held[owner] = held
+        if isinstance(owner[1], FrameType):
+            _lent.set((*(it for it in _lent.get() if it[1]._lease.is_in_block), (self._worker(), held)))
+        return held
+
+    def _await_release(self, owner: Owner) -> None:
+        """Lets the grant of an `acquire` expire if its thread or task ends without a release."""
+        if isinstance(owner[1], FrameType):
+            return
+        lease, worker = self._held[owner]._lease, owner[1]
+
+        def forget() -> None:
+            if has_ended(worker) and not has_returned(worker):
+                self._held.pop(owner, None)
+
+        lease.worker = worker
+        lease.ended.listen(forget)
+
+    def _leave(self, owner: Owner) -> H:
+        # The child of a fork can leave the block of its parent.
+        same = [owner] if owner in self._held else [it for it in list(self._held) if it[1] is owner[1]]
+        return self._held.pop(same[0] if same else self._visible_owner())
+
+
+def is_attempt(blocking: bool, timeout: Seconds | None) -> bool:
+    """Tells whether the caller of `acquire` expects that it can return false."""
+    return not blocking or timeout not in (-1, None)
+
+
+class BoundAtEntry:
+    """The `__exit__` of a mutex, which ends the grant of the owner that has entered the block.
+
+    An exit stack can leave its block in another thread or task. But it looks this method up at the entry, like `with`.
+    """
+
+    def __init__(self, leave: Callable[[Any, Any], object]) -> None:
+        self._leave = leave
+
+    def __get__(self, mutex: MutexState[Any] | None, kind: type[MutexState[Any]]) -> object:
+        owner = kind._owner(sys._getframe(1))
+
+        def leave(own: MutexState[Any], error: type[BaseException] | None, *_: object) -> object:
+            return self._leave(own._leave(owner), error)
+
+        return leave if mutex is None else MethodType(leave, mutex)
+
+
+class Mutex(MutexState[Held]):
+    """A reusable lock like `threading.Lock`, and a decorator. Each thread gets its own grant, and releases it."""
+
+    def __init__(self, client: Client, name: str, options: Options) -> None:
+        super().__init__(name, options)
+        self._client = client
+
+    def acquire(self, blocking: bool = True, timeout: Seconds | None = -1) -> bool:
+        """Returns false only with `blocking=False` or a `timeout`. After the option `wait`, it raises `NotAcquired`."""
+        owner = self._owner(sys._getframe(1))
+        try:
+            self._enter(owner, blocking, timeout)
+        except NotAcquired:
+            if is_attempt(blocking, timeout):
+                return False
+            raise
+        self._await_release(owner)
+        return True
+
+    def _enter(self, owner: Owner, blocking: bool = True, timeout: Seconds | None = None) -> Held:
+        return self._add(owner, self._client.lock(self.name, **self._request(owner, blocking, timeout)).__enter__())
+
+    def release(self) -> None:
+        """Releases the grant of the calling thread or generator, and raises `LockLost` if it was lost before."""
+        self._leave(self._owner(sys._getframe(1))).release()
+
+    def locked(self) -> bool:
+        """Asks the cluster whether any client holds the lock."""
+        return self._client.leader(self.name) is not None
+
+    def __enter__(self) -> Held:
+        return self._enter(self._owner(sys._getframe(1)))
+
+    if TYPE_CHECKING:
+
+        def __exit__(self, *_: object) -> None: ...
+
+    else:
+        __exit__ = BoundAtEntry(Held.__exit__)
+
+    def __call__(self, function: F) -> F:
+        """Runs each call of a function under the lock."""
+        if inspect.isclass(function):
+            raise UsageError(f"a lock on the class {function.__name__} would protect no method; decorate each method")
+        kinds = inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction
+        if any(is_kind(inspect.unwrap(function)) for is_kind in kinds):
+            raise too_late(function)
+
+        @functools.wraps(function)
+        def locked(*arguments: Any, **keywords: Any) -> Any:
+            with self:
+                result = function(*arguments, **keywords)
+                if not works_later(result):
+                    return result
+                if isinstance(result, Coroutine):
+                    result.close()
+                raise too_late(function)
+
+        return cast(F, locked)
+
+
+def works_later(result: object) -> bool:
+    """Tells whether the result of a decorated function can stand for work that has not been done yet."""
+    lazy = Generator, AsyncGenerator, Awaitable, Future, map, filter
+    is_generator_block = type(result).__module__ == "contextlib" and hasattr(result, "gen")
+    return isinstance(result, lazy) or is_generator_block
+
+
+def too_late(function: object) -> UsageError:
+    return UsageError(
+        f"the work of {getattr(function, '__name__', function)} would run after the release; return a finished result,"
+        " write `with lock:` inside a generator, and use `holdfast.aio` for `async def`"
+    )

@@ -1,0 +1,63 @@
+"""The threads, tasks and child processes of the program."""
+
+from __future__ import annotations
+
+import logging
+import os
+import sys
+import threading
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, Union
+
+if TYPE_CHECKING:
+    import asyncio
+
+Worker = Union[threading.Thread, "asyncio.Task[Any]"]
+
+log = logging.getLogger("holdfast")
+
+
+def current_worker() -> Worker:
+    """Returns the running task, or else the thread."""
+    task: Worker | None = None
+    if "asyncio" in sys.modules:
+        with suppress(RuntimeError):  # no event loop runs
+            task = sys.modules["asyncio"].current_task()
+    return task or threading.current_thread()
+
+
+def has_ended(worker: Worker) -> bool:
+    return worker not in threading.enumerate() if isinstance(worker, threading.Thread) else worker.done()
+
+
+def has_returned(worker: Worker) -> bool:
+    """Tells whether a task has ended with a result, so that another task can continue its work."""
+    if isinstance(worker, threading.Thread) or not worker.done() or worker.cancelled():
+        return False
+    return getattr(worker, "_exception", None) is None  # `exception()` would stop asyncio from logging it
+
+
+def remaining_work() -> str:
+    """Names a thread or child process that can still work at the end of the program, or returns an empty text."""
+    names = {it.ident: it.name for it in threading.enumerate()}
+    for ident in (names.keys() | sys._current_frames().keys()) - {threading.get_ident()}:
+        name = names.get(ident, f"with the id {ident}")
+        if not name.startswith("holdfast-"):
+            return f"the thread {name}"
+    return "a child process" if _has_child_process() else ""
+
+
+def _has_child_process() -> bool:
+    if sys.platform == "win32":  # it has no list of children
+        import gc
+        import multiprocessing
+        import subprocess
+
+        started = [it for it in gc.get_objects() if type(it) is subprocess.Popen]
+        return bool(multiprocessing.active_children()) or any(it.poll() is None for it in started)
+    try:
+        while os.waitpid(-1, os.WNOHANG)[0]:
+            pass  # this one has ended
+    except ChildProcessError:
+        return False
+    return True

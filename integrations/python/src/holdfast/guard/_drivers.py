@@ -1,0 +1,44 @@
+"""What the connection of a database driver says about its transaction, without a statement."""
+
+from __future__ import annotations
+
+import weakref
+from collections.abc import Callable
+from typing import Any
+
+_PG_IN_TRANSACTION = 2
+_MYSQL_IN_TRANSACTION = 1
+
+
+def packages_of(value: object) -> list[str]:
+    """Returns the modules of its class and base classes, each followed by the packages that contain it."""
+    paths = [it.__module__.split(".") for it in type(value).__mro__]
+    return [".".join(path[:length]) for path in paths for length in range(len(path), 0, -1)]
+
+
+def has_transaction(connection: Any) -> bool | None:
+    """Returns None for a driver that does not tell."""
+    packages = packages_of(connection)
+    try:
+        if "psycopg" in packages or "psycopg2" in packages:
+            return bool(connection.info.transaction_status == _PG_IN_TRANSACTION)
+        if "asyncpg" in packages:
+            return bool(connection.is_in_transaction())
+        if "pymysql" in packages or "aiomysql" in packages:
+            return bool(connection.server_status & _MYSQL_IN_TRANSACTION)
+        if "MySQLdb" in packages:  # it has no status, but COMMIT and ROLLBACK affect no rows
+            return bool(connection.open and not connection.get_autocommit() and connection.affected_rows() > 0)
+        if "sqlite3" in packages or "mysql.connector" in packages:
+            return bool(connection.in_transaction)
+    except Exception:  # noqa: BLE001 (each driver has its own error for a closed or returned connection)
+        return False
+    return False if getattr(connection, "autocommit", False) is True else None
+
+
+def transaction_test(connection: Any) -> Callable[[], bool]:
+    """Returns a function that asks `has_transaction` later, and does not keep the connection from being closed."""
+    try:
+        reference: Callable[[], Any] = weakref.ref(connection)
+    except TypeError:
+        return lambda: bool(has_transaction(connection))
+    return lambda: bool(has_transaction(reference()))

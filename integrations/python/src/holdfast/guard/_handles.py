@@ -1,0 +1,330 @@
+"""Recognizes the handle of a database, and runs statements and transactions in the way of its library."""
+
+from __future__ import annotations
+
+import sys
+import threading
+import warnings
+import weakref
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
+from typing import Any, Protocol, Union
+
+from .._commits import FencedWrite
+from .._errors import InvalidArgument, UsageError
+from .._workers import Worker, current_worker
+from ._drivers import has_transaction, packages_of, transaction_test
+from ._rules import Dialect, Fence, Query, Result, Steps
+
+
+class _WithCursor(Protocol):
+    def cursor(self) -> Any: ...
+
+
+class _WithSavepoints(Protocol):
+    def begin_nested(self) -> Any: ...
+
+
+class _DjangoProxy(Protocol):
+    def __getattr__(self, name: str, /) -> Any: ...
+
+
+Database = Union[_WithCursor, _WithSavepoints, _DjangoProxy]
+
+HAS_WRITTEN = Query("SELECT txid_current_if_assigned() IS NOT NULL")
+
+_blocks: dict[int, Worker] = {}  # the running fenced transactions, by the id of their connection
+
+
+class Handle:
+    """A connection of DB-API."""
+
+    def __init__(self, database: Any, dialect: Dialect) -> None:
+        self.database, self.dialect = database, dialect
+
+    def run(self, steps: Steps) -> None:
+        try:
+            query = next(steps)
+            while True:
+                query = steps.send(self.execute(query))
+        except StopIteration:
+            pass
+
+    def execute(self, query: Query) -> Result:
+        with closing(self.database.cursor()) as cursor:
+            cursor.execute(query.sql, query.parameters)
+            rows = cursor.fetchall() if query.has_rows else []
+            return Result(cursor.rowcount, [list(it.values() if isinstance(it, Mapping) else it) for it in rows])
+
+    @contextmanager
+    def transaction(self) -> Iterator[bool]:
+        """Runs a block in a transaction or a savepoint, and yields whether the end of the block commits."""
+        with one_worker(self.database) as is_nested, ExitStack() as stack:
+            is_own = not is_nested and self._takes_transaction(stack)
+            stack.enter_context(self._committing() if is_own else self._savepoint())
+            yield is_own
+
+    def _takes_transaction(self, stack: ExitStack) -> bool:
+        """Decides whether the guard ends the transaction."""
+        return has_transaction(self.database) is False or not self._has_written()
+
+    def _has_written(self) -> bool:
+        return bool(self.execute(HAS_WRITTEN).rows[0][0])
+
+    @contextmanager
+    def _committing(self) -> Iterator[None]:
+        try:
+            yield
+        except BaseException:
+            with suppress(Exception):  # the first error explains a broken connection
+                self.database.rollback()
+            raise
+        self.database.commit()
+
+    @contextmanager
+    def _savepoint(self) -> Iterator[None]:
+        self.execute(Query("SAVEPOINT holdfast"))
+        try:
+            yield
+        except BaseException:
+            with suppress(Exception):
+                self.execute(Query("ROLLBACK TO SAVEPOINT holdfast"))
+                self.execute(Query("RELEASE SAVEPOINT holdfast"))
+            raise
+        self.execute(Query("RELEASE SAVEPOINT holdfast"))
+
+    def can_commit(self) -> bool:
+        return True
+
+    def keep_lock(self, fence: Fence, resource: str) -> None:
+        """Tells the hold of a write that is not committed yet."""
+        note_write(fence, resource, self.database)
+
+
+class _Psycopg2(Handle):
+    def _takes_transaction(self, stack: ExitStack) -> bool:
+        is_open = has_transaction(self.database)
+        if is_open and (self.database.autocommit or self._has_written()):
+            return False
+        try:
+            stack.enter_context(self.database)
+        except sys.modules["psycopg2"].ProgrammingError:  # the only sign that the program is in `with connection:`
+            return False
+        return takes_implicit(has_written=False) if is_open else True
+
+
+class _Psycopg(Handle):
+    def execute(self, query: Query) -> Result:
+        database = self.database
+        with database.cursor(row_factory=sys.modules["psycopg.rows"].tuple_row) as cursor:
+            # A pipeline gets its results at the end of a block.
+            with database.pipeline() if database.pgconn.pipeline_status else nullcontext():
+                cursor.execute(query.sql, query.parameters)
+            return Result(cursor.rowcount, [list(it) for it in cursor.fetchall()] if query.has_rows else [])
+
+    @contextmanager
+    def transaction(self) -> Iterator[bool]:
+        with one_worker(self.database):
+            is_own = not has_transaction(self.database)
+            if is_implicit_in_psycopg(self.database) and takes_implicit(self._has_written()):
+                is_own, block = True, self._committing()
+            else:
+                block = self.database.transaction()
+            with block:
+                yield is_own
+
+
+def is_implicit_in_psycopg(connection: Any) -> bool:
+    in_block = getattr(connection, "_num_transactions", 1)
+    return bool(has_transaction(connection)) and not connection.autocommit and not in_block
+
+
+class _Django(Handle):
+    @contextmanager
+    def transaction(self) -> Iterator[bool]:
+        is_own = self.database.get_autocommit()
+        with sys.modules["django.db.transaction"].atomic(using=self.database.alias):
+            yield is_own
+
+    def can_commit(self) -> bool:
+        return not self.database.needs_rollback
+
+    def keep_lock(self, fence: Fence, resource: str) -> None:
+        database = self.database
+        if not fence.lease or any(it._from_testcase for it in getattr(database, "atomic_blocks", ())):
+            return  # a `TestCase` never commits
+        if not (database.in_atomic_block and database.commit_on_exit):
+            note_write(fence, resource, database.connection)
+        elif not any(
+            isinstance(it[1], _OnCommit) and it[1].fence.lease is fence.lease for it in database.run_on_commit
+        ):
+            callback = _OnCommit(fence)
+            reference = weakref.ref(callback)
+            add_write(fence, FencedWrite(resource, lambda: getattr(reference(), "is_open", False), reference))
+            database.on_commit(callback)
+
+
+class _OnCommit:
+    """Django calls it after the commit, and drops it at a rollback of its write."""
+
+    def __init__(self, fence: Fence) -> None:
+        self.fence, self.is_open = fence, True
+
+    def __call__(self) -> None:
+        self.is_open = False
+        _release_after_commit(self.fence)
+
+
+class _SqlAlchemyConnection(Handle):
+    def execute(self, query: Query) -> Result:
+        result = self.database.execute(sys.modules["sqlalchemy"].text(query.sql), query.parameters or {})
+        return Result(0, [list(it) for it in result]) if query.has_rows else Result(result.rowcount, [])
+
+    def _connection(self) -> Any:
+        return self.database
+
+    def _takes_transaction(self, stack: ExitStack) -> bool:
+        if not self.database.in_transaction():
+            return True
+        # A `Connection` of version 1.4 has no `commit`, and begins no transaction by itself.
+        is_explicit = self.database._trans_context_manager or not hasattr(self.database, "commit")
+        return not is_explicit and not self.database.in_nested_transaction() and takes_implicit(self._has_written())
+
+    def _committing(self) -> Any:
+        return super()._committing() if hasattr(self.database, "commit") else self.database.begin()
+
+    def _savepoint(self) -> Any:
+        return self.database.begin_nested()
+
+    def keep_lock(self, fence: Fence, resource: str) -> None:
+        if not fence.lease:
+            return
+        connection = self._connection()
+        transaction = connection.get_transaction()
+        # With the isolation level AUTOCOMMIT, SQLAlchemy has a transaction that the database knows nothing of.
+        if transaction is None or has_transaction(connection.connection.driver_connection) is False:
+            return
+        reference = weakref.ref(transaction)
+        if all(it.transaction != reference for it in fence.lease.writes):
+            add_write(fence, FencedWrite(resource, lambda: getattr(reference(), "is_active", False), reference))
+            self._after_transaction(fence)
+
+    def _after_transaction(self, fence: Fence) -> None:
+        """The events of a `Connection` come before the commit, so they are of no use."""
+
+
+class _SqlAlchemySession(_SqlAlchemyConnection):
+    def _connection(self) -> Any:
+        return self.database.connection()
+
+    def _takes_transaction(self, stack: ExitStack) -> bool:
+        session, bind = self.database, self.database.get_bind()
+        if not session.in_transaction():
+            return not (hasattr(bind, "in_transaction") and bind.in_transaction())
+        origin = getattr(session.get_transaction(), "origin", None)  # since version 2.0
+        if session._trans_context_manager or session.in_nested_transaction() or (origin and origin.name == "BEGIN"):
+            return False
+        return takes_implicit(bool(session.new or session.dirty or session.deleted) or self._has_written())
+
+    def _after_transaction(self, fence: Fence) -> None:
+        session = self.database
+        if "holdfast" not in session.info:
+            sys.modules["sqlalchemy"].event.listen(session, "after_transaction_end", _after_session_transaction)
+        session.info.setdefault("holdfast", []).append(fence)
+
+
+def _after_session_transaction(session: Any, transaction: Any) -> None:
+    while transaction.parent is None and session.info.get("holdfast"):
+        _release_after_commit(session.info["holdfast"].pop())
+
+
+def _release_after_commit(fence: Fence) -> None:
+    if fence.lease and isinstance(current_worker(), threading.Thread):  # an event loop must not wait for the cluster
+        fence.lease.leases.kept.release_finished(fence.token)
+
+
+def takes_implicit(has_written: bool) -> bool:
+    """Decides on a transaction that a library has begun by itself, at an earlier statement of the program.
+
+    After reads, programs rely on the commit by the guard. Earlier writes belong to a transaction of the program.
+    """
+    outcome = (
+        "has written, so the block does not commit it" if has_written else "has only read, so the block commits it"
+    )
+    warnings.warn(
+        f"fenced_transaction has found a transaction that no block has begun. It {outcome}. End that transaction"
+        " first, or begin it with a block such as `with session.begin():`, which then decides on the commit",
+        RuntimeWarning,
+        stacklevel=_level_of_program(),
+    )
+    return not has_written
+
+
+def _level_of_program() -> int:
+    frame, level = sys._getframe(1), 1
+    while frame.f_back and frame.f_globals.get("__name__", "").startswith(("holdfast.", "contextlib")):
+        frame, level = frame.f_back, level + 1
+    return level
+
+
+@contextmanager
+def one_worker(connection: object) -> Iterator[bool]:
+    """Yields whether the block is inside another one. The blocks of two workers would end each other's transaction."""
+    key, worker = id(connection), current_worker()
+    is_nested = _blocks.get(key) is worker
+    if _blocks.setdefault(key, worker) is not worker:
+        raise UsageError("another thread or task has a fenced transaction on this connection; give each its own one")
+    try:
+        yield is_nested
+    finally:
+        if not is_nested:
+            del _blocks[key]
+
+
+def note_write(fence: Fence, resource: str, connection: Any) -> None:
+    """Lets the release warn if the driver is in a transaction then."""
+    if fence.lease and has_transaction(connection):
+        add_write(fence, FencedWrite(resource, transaction_test(connection), None))
+
+
+def add_write(fence: Fence, write: FencedWrite) -> None:
+    if fence.lease:
+        with fence.lease.leases.lock:
+            # Of the connections that cannot tell, the last one suffices for a warning.
+            fence.lease.writes = [*(it for it in fence.lease.writes if it.transaction and it.is_open()), write]
+
+
+def handle_of(database: Any) -> Handle:
+    packages = packages_of(database)
+    if is_async(database):
+        raise InvalidArgument(f"database is {describe(database)}; import the guards for it from holdfast.guard.aio")
+    if "django" in packages and hasattr(database, "vendor"):
+        return _Django(sys.modules["django.db"].connections[database.alias], Dialect("format", database.vendor))
+    if "sqlalchemy" in packages:
+        if hasattr(database, "session_factory"):  # threads share a `scoped_session`, but not its session
+            return handle_of(database())
+        if hasattr(database, "get_bind"):
+            return _SqlAlchemySession(database, Dialect("named", database.get_bind().dialect.name, True))
+        if hasattr(database, "in_transaction"):
+            return _SqlAlchemyConnection(database, Dialect("named", database.dialect.name, True))
+        if hasattr(database, "dbapi_connection"):  # from `raw_connection()`
+            return handle_of(database.dbapi_connection)
+    if "mysql.connector.pooling" in packages and hasattr(database, "cursor"):
+        return handle_of(database._cnx)
+    for package in packages if hasattr(database, "cursor") else []:
+        if hasattr(sys.modules.get(package), "paramstyle"):
+            kind = _Psycopg if "psycopg" in packages else _Psycopg2 if "psycopg2" in packages else Handle
+            return kind(database, Dialect(sys.modules[package].paramstyle, package))
+    raise InvalidArgument(
+        f"database is {describe(database)}; it must be a DB-API connection, a Connection or Session of SQLAlchemy, or"
+        " django.db.connection. Take a connection from a pool or an engine first"
+    )
+
+
+def is_async(database: object) -> bool:
+    names = [f"{it.__module__}.{it.__name__}".lower() for it in type(database).__mro__]
+    return any("async" in it or it.startswith("aio") for it in names)
+
+
+def describe(database: object) -> str:
+    return f"a {type(database).__module__}.{type(database).__name__}"

@@ -1,0 +1,253 @@
+"""The statements of the guards, and what their results mean. The same code serves threads and asyncio."""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Callable, Generator, Mapping
+from dataclasses import dataclass
+from typing import Any, Generic, NamedTuple, TypeVar
+
+from .._errors import HoldEnded, InvalidArgument, RowMissing, StaleToken, UsageError
+from .._held import HeldState
+
+_T = TypeVar("_T")
+
+_MAX_TRIES = 3  # the row can be added or changed between the update and the query that explains its failure
+_MAX_INT = 2**31 - 1
+_MARKERS = {"qmark": "?", "format": "%s", "pyformat": "%s", "numeric": ":{}", "named": ":p{}", "dollar": "${}"}
+_POSTGRES = "postg", "psycopg", "pg8000", "asyncpg"
+# It is a part of the update, so that it also counts in autocommit mode. `holdfast.present` sets the same limit.
+_LIMIT_WAIT = (
+    " AND (SELECT set_config('lock_timeout', COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '20s'), true))"
+    " IS NOT NULL"
+)
+
+
+class Dialect:
+    """How a driver and its database want names and parameters."""
+
+    def __init__(self, style: str, product: str, escapes_colons: bool = False) -> None:
+        self.style, self.product, self._escapes_colons = style, product.lower(), escapes_colons
+        self.is_mysql = "mysql" in self.product or "mariadb" in self.product
+        self.is_sqlite = "sqlite" in self.product
+        self.is_postgres = self.product.startswith(_POSTGRES)
+
+    def quote(self, name: str) -> str:
+        mark = "`" if self.is_mysql or self.is_sqlite else '"'  # SQLite takes an unknown "name" for a string
+        quoted = mark + name.replace(mark, 2 * mark) + mark
+        if self._escapes_colons:
+            return quoted.replace(":", r"\:")
+        return quoted.replace("%", "%%") if _MARKERS[self.style] == "%s" else quoted
+
+
+class Query(NamedTuple):
+    sql: str
+    parameters: Any = ()
+
+    @property
+    def has_rows(self) -> bool:
+        return self.sql.startswith("SELECT")
+
+
+class Result(NamedTuple):
+    changed: int
+    rows: list[list[Any]]
+
+
+Steps = Generator[Query, Result, None]
+
+
+class _Statement:
+    """Collects the parameters of one statement, in the order of their markers."""
+
+    def __init__(self, dialect: Dialect) -> None:
+        self._dialect = dialect
+        self._values: list[object] = []
+
+    def bind(self, value: object) -> str:
+        self._values.append(value)
+        return _MARKERS[self._dialect.style].format(len(self._values))
+
+    def token(self, token: int) -> str:
+        """asyncpg would refuse a number for a text column without the cast."""
+        return f"CAST({self.bind(token)} AS bigint)" if self._dialect.is_postgres else self.bind(token)
+
+    def condition(self, where: Mapping[str, object]) -> str:
+        tests = {name: "IS NULL" if it is None else "= " + self.bind(it) for name, it in where.items()}
+        return " AND ".join(f"{self._dialect.quote(name)} {test}" for name, test in tests.items())
+
+    def query(self, sql: str) -> Query:
+        is_named = self._dialect.style == "named"
+        return Query(sql, {f"p{i}": it for i, it in enumerate(self._values, 1)} if is_named else self._values)
+
+
+class Fence:
+    """The token of a write, with its hold if the program has given one."""
+
+    def __init__(self, held: HeldState | int) -> None:
+        self._names = sorted(held.names) if isinstance(held, HeldState) else []
+        token = held.token if isinstance(held, HeldState) else held
+        if type(token) is not int or token < 1:
+            raise InvalidArgument(f"held is {held!r}; it must be a held lock or its token")
+        self.token = token
+        # The child of a fork can work for its parent, and does not know whether that still holds the lock.
+        self.lease = held._lease if isinstance(held, HeldState) and not held._lease.leases.route.is_inherited else None
+
+    def check(self) -> None:
+        if self.lease and not self.lease.is_held():
+            error = HoldEnded(f"the write was refused, because {self.lease.error()}", "LOST")
+            error.token = self.token
+            raise error
+
+    def stale(self, resource: str, newest: int | None) -> StaleToken:
+        cause = f"is stale, and the newest one is {newest}" if newest else "is stale"
+        if newest == self.token:
+            cause = "has claimed it or has written already"
+        error = StaleToken(f"the write to {resource} was refused: token {self.token} {cause}", "STALE")
+        error.token, error.newest = self.token, newest
+        return error
+
+    def resources(self, dialect: Dialect, resource: str | None) -> list[str]:
+        if dialect.is_mysql or dialect.is_sqlite:
+            raise InvalidArgument(
+                f"the database is {dialect.product}; only PostgreSQL has this guard. Use fenced_update"
+            )
+        if not resource and not self._names:
+            raise InvalidArgument('a token needs a resource, as in fenced_transaction(database, token, "orders/42")')
+        return [resource] if resource else self._names
+
+    def present(self, dialect: Dialect, resources: list[str], once: bool) -> Steps:
+        yield from self._present(dialect, resources, not once)
+        if not (yield Query("SELECT current_setting('holdfast.presented', true)")).rows[0][0]:
+            raise UsageError("the connection is in autocommit mode, so the token would protect nothing; switch it off")
+
+    def confirm(self, dialect: Dialect, resources: list[str]) -> Steps:
+        """Runs at the end of a block, which can have committed by itself."""
+        try:
+            yield from self._present(dialect, resources, True)
+        except HoldEnded:
+            raise
+        except StaleToken as error:
+            problem = f"the block has committed by itself, and token {self.token} has become stale since"
+            error.args = (f"{problem}; what it has committed is stored without the guard",)
+            error.may_have_happened = True
+            raise
+        self.check()
+
+    def _present(self, dialect: Dialect, resources: list[str], again: bool) -> Steps:
+        self.check()
+        for name in resources:
+            sql = _Statement(dialect)
+            call = f"SELECT holdfast.present({sql.bind(name)}, {sql.token(self.token)}, {sql.bind(again)})"
+            newest = (yield sql.query(call)).rows[0][0]
+            if newest is not None:
+                raise self.stale(name, int(newest))
+
+
+@dataclass
+class Update:
+    """A fenced update of one row."""
+
+    dialect: Dialect
+    fence: Fence
+    table: str
+    values: Mapping[str, object]
+    where: Mapping[str, object]
+    add: Mapping[str, object]
+    once: bool
+    column: str
+
+    def steps(self) -> Steps:
+        if not self.where or self.column.lower() in map(str.lower, [*self.values, *self.add]):
+            raise InvalidArgument(
+                f"`where` must select one row of {self.table}, and only the guard may set {self.column}"
+            )
+        self.fence.check()
+        for _ in range(_MAX_TRIES):
+            if (yield from self._try_in_mysql() if self.dialect.is_mysql else self._try()):
+                yield from self._check_column()
+                return
+        # The update sees the newer token and the query does not, because it reads from a snapshot.
+        raise self.fence.stale(self.table, None)
+
+    def _try(self) -> Generator[Query, Result, bool]:
+        if (yield from self._write()):
+            return True
+        self._judge((yield self._read()))
+        return False
+
+    def _try_in_mysql(self) -> Generator[Query, Result, bool]:
+        """Locks the row first. A subquery would take a shared lock, and two writers would deadlock."""
+        self._judge((yield self._read()))
+        self.fence.check()
+        if (yield from self._write()):
+            return True
+        return self._judge((yield self._read())) == self.fence.token  # MySQL does not count an unchanged row
+
+    def _write(self) -> Generator[Query, Result, bool]:
+        sql, quote, token = _Statement(self.dialect), self.dialect.quote, self.fence.token
+        changes = [f"{quote(name)} = {sql.bind(it)}" for name, it in self.values.items()]
+        changes += [f"{quote(name)} = {quote(name)} + {sql.bind(it)}" for name, it in self.add.items()]
+        fence = quote(self.column)
+        # The cast prevents that tokens are compared as text.
+        text = (
+            f"UPDATE {self._target()} SET {', '.join([*changes, f'{fence} = {sql.token(token)}'])}"
+            f" WHERE {sql.condition(self.where)}"
+            f" AND ({fence} IS NULL OR CAST({fence} AS DECIMAL(19)) {'<' if self.once else '<='} {sql.token(token)})"
+        )
+        if not self.dialect.is_mysql:
+            text += f" AND 1 = (SELECT COUNT(*) FROM {self._target()} WHERE {sql.condition(self.where)})"
+        changed = (yield sql.query(text + _LIMIT_WAIT if self.dialect.is_postgres else text)).changed
+        if changed < 0:
+            raise UsageError(f"the driver does not say whether {self.table} was written; roll back", "", True)
+        if changed > 1:
+            raise UsageError(f"{changed} rows of {self.table} were written, but `where` must select one", "", True)
+        return changed == 1
+
+    def _read(self) -> Query:
+        sql, not_from_snapshot = _Statement(self.dialect), " FOR UPDATE" if self.dialect.is_mysql else ""
+        rows = f"{self._target()} WHERE {sql.condition(self.where)}"
+        return sql.query(f"SELECT {self.dialect.quote(self.column)} FROM {rows}{not_from_snapshot}")
+
+    def _judge(self, read: Result) -> int:
+        """Returns the newest token of the row, if that permits the write."""
+        if len(read.rows) > 1:
+            several = f"{len(read.rows)} rows of {self.table}"
+            raise UsageError(f"`where` selects {several}, so none was written; use a unique key")
+        if not read.rows:
+            raise RowMissing(f"{self.table} has no row with the given {', '.join(self.where)}", "MISSING")
+        newest = int(read.rows[0][0] or 0)
+        if newest > self.fence.token or (self.once and newest == self.fence.token):
+            raise self.fence.stale(self.table, newest)
+        return newest
+
+    def _check_column(self) -> Steps:
+        """MySQL without strict mode and SQLite store another number if the token does not fit."""
+        token = self.fence.token
+        if token <= _MAX_INT or not (self.dialect.is_mysql or self.dialect.is_sqlite):
+            return
+        if not self.where.keys().isdisjoint([*self.values, *self.add]):
+            return  # the condition no longer selects the row
+        for (stored,) in (yield self._read()).rows[:1]:
+            if int(stored or 0) < token or (isinstance(stored, float) and stored != token):
+                problem = f"{self.column} of {self.table} has stored token {token} as {stored}"
+                raise UsageError(f"{problem}, so it would accept late writes; make it a bigint", "", True)
+
+    def _target(self) -> str:
+        return ".".join(map(self.dialect.quote, self.table.split(".")))
+
+
+class Block(Generic[_T]):
+    """The result of `fenced_transaction`, which warns if no block uses it."""
+
+    def __init__(self, create: Callable[[], _T]) -> None:
+        self._create, self._is_used = create, False
+
+    def begin(self) -> _T:
+        self._is_used, self.running = True, self._create()
+        return self.running
+
+    def __del__(self) -> None:
+        if not self._is_used:
+            problem = "fenced_transaction was called without `with`, so it has presented no token"
+            warnings.warn(f"{problem}; write a block, or call `present`", RuntimeWarning, stacklevel=2)

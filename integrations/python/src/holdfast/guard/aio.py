@@ -1,0 +1,196 @@
+"""The storage guards for asyncio, with the functions and rules of `holdfast.guard`.
+
+`database` is an `AsyncSession` or `AsyncConnection` of SQLAlchemy, an `AsyncConnection` of psycopg, or a connection of
+asyncpg. `fenced_update` also takes a pool of asyncpg.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import AsyncIterator, Mapping
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, suppress
+from typing import Any, Protocol, Union
+
+from .._errors import InvalidArgument, RowMissing, StaleToken
+from .._held import HeldState
+from ._drivers import has_transaction, packages_of
+from ._handles import (
+    HAS_WRITTEN,
+    describe,
+    handle_of,
+    is_async,
+    is_implicit_in_psycopg,
+    note_write,
+    one_worker,
+    takes_implicit,
+)
+from ._rules import Block, Dialect, Fence, Query, Result, Steps, Update
+
+__all__ = ["Database", "RowMissing", "StaleToken", "fenced_transaction", "fenced_update", "present"]
+
+
+class _WithExecute(Protocol):
+    @property
+    def execute(self) -> Any: ...
+
+
+Database = _WithExecute
+
+
+async def fenced_update(
+    database: Database,
+    held: HeldState | int,
+    table: str,
+    values: Mapping[str, object] | None = None,
+    *,
+    where: Mapping[str, object],
+    add: Mapping[str, object] | None = None,
+    once: bool = False,
+    column: str = "last_fencing_token",
+) -> None:
+    """Like `holdfast.guard.fenced_update`."""
+    fence, handle = Fence(held), _handle_of(database, accepts_pool=True)
+    await handle.run(Update(handle.dialect, fence, table, values or {}, where, add or {}, once, column).steps())
+    await handle.keep_lock(fence, table)
+
+
+async def present(
+    database: Database, held: HeldState | int, resource: str | None = None, *, once: bool = False
+) -> None:
+    """Like `holdfast.guard.present`."""
+    fence, handle = Fence(held), _handle_of(database)
+    resources = fence.resources(handle.dialect, resource)
+    await handle.run(fence.present(handle.dialect, resources, once))
+    await handle.keep_lock(fence, resources[0])
+
+
+def fenced_transaction(
+    database: Database, held: HeldState | int, resource: str | None = None, *, once: bool = False
+) -> AbstractAsyncContextManager[None]:
+    """Like `holdfast.guard.fenced_transaction`, for `async with`."""
+    fence, handle = Fence(held), _handle_of(database)
+    resources = fence.resources(handle.dialect, resource)
+    return _Block(lambda: _transaction(handle, fence, resources, once))
+
+
+@asynccontextmanager
+async def _transaction(handle: _Handle, fence: Fence, resources: list[str], once: bool) -> AsyncIterator[None]:
+    fence.check()
+    async with handle.transaction() as is_own:
+        await handle.run(fence.present(handle.dialect, resources, once))
+        yield
+        await handle.run(fence.confirm(handle.dialect, resources))
+    if not is_own:
+        await handle.keep_lock(fence, resources[0])
+
+
+class _Block(Block[AbstractAsyncContextManager[None]], AbstractAsyncContextManager[None]):
+    async def __aenter__(self) -> None:
+        await self.begin().__aenter__()
+
+    async def __aexit__(self, *error: Any) -> bool | None:  # noqa: PYI036 (it passes them on)
+        return await self.running.__aexit__(*error)
+
+
+class _Asyncpg:
+    dialect = Dialect("dollar", "postgresql")
+
+    def __init__(self, database: Any) -> None:
+        self.database = database
+
+    async def run(self, steps: Steps) -> None:
+        with suppress(StopIteration):
+            query = next(steps)
+            while True:
+                query = steps.send(await self.execute(query))
+
+    async def execute(self, query: Query) -> Result:
+        if query.has_rows:
+            return Result(0, [list(it.values()) for it in await self.database.fetch(query.sql, *query.parameters)])
+        return Result(int((await self.database.execute(query.sql, *query.parameters)).split()[-1]), [])
+
+    @asynccontextmanager
+    async def transaction(self) -> AsyncIterator[bool]:
+        is_own = not has_transaction(self.database)
+        with one_worker(self.database):
+            async with self.database.transaction():
+                yield is_own
+
+    async def keep_lock(self, fence: Fence, resource: str) -> None:
+        note_write(fence, resource, self.database)
+
+
+class _Psycopg(_Asyncpg):
+    dialect = Dialect("format", "postgresql")
+
+    async def execute(self, query: Query) -> Result:
+        database = self.database
+        async with database.cursor(row_factory=sys.modules["psycopg.rows"].tuple_row) as cursor:
+            # A pipeline gets its results at the end of a block.
+            async with database.pipeline() if database.pgconn.pipeline_status else AsyncExitStack():
+                await cursor.execute(query.sql, query.parameters)
+            return Result(cursor.rowcount, [list(it) for it in await cursor.fetchall()] if query.has_rows else [])
+
+    @asynccontextmanager
+    async def transaction(self) -> AsyncIterator[bool]:
+        database = self.database
+        if not (is_implicit_in_psycopg(database) and takes_implicit((await self.execute(HAS_WRITTEN)).rows[0][0])):
+            async with super().transaction() as is_own:
+                yield is_own
+            return
+        try:
+            async with super().transaction():
+                yield True
+        except BaseException:
+            await database.rollback()
+            raise
+        await database.commit()
+
+
+class _SqlAlchemy:
+    """Runs the handle for threads through `run_sync`, as SQLAlchemy runs its own code."""
+
+    def __init__(self, database: Any) -> None:
+        self._database = database
+        self._handle = handle_of(getattr(database, "sync_session", None) or database.sync_connection)
+        self.dialect = self._handle.dialect
+
+    async def run(self, steps: Steps) -> None:
+        await self._database.run_sync(lambda _: self._handle.run(steps))
+
+    @asynccontextmanager
+    async def transaction(self) -> AsyncIterator[bool]:
+        block = self._handle.transaction()
+        is_own = await self._database.run_sync(lambda _: block.__enter__())
+        error: tuple[Any, Any, Any] = None, None, None
+        try:
+            yield is_own
+        except BaseException:
+            error = sys.exc_info()
+            raise
+        finally:
+            await self._database.run_sync(lambda _: block.__exit__(*error))
+
+    async def keep_lock(self, fence: Fence, resource: str) -> None:
+        await self._database.run_sync(lambda _: self._handle.keep_lock(fence, resource))
+
+
+_Handle = Union[_Asyncpg, _SqlAlchemy]
+
+
+def _handle_of(database: Any, accepts_pool: bool = False) -> _Handle:
+    packages = packages_of(database)
+    if "sqlalchemy.ext.asyncio" in packages:
+        if hasattr(database, "session_factory"):
+            return _handle_of(database())
+        if hasattr(database, "run_sync"):
+            return _SqlAlchemy(database)
+    if "psycopg" in packages and is_async(database) and hasattr(database, "pgconn"):
+        return _Psycopg(database)
+    if "asyncpg" in packages and hasattr(database, "fetch") and (accepts_pool or hasattr(database, "transaction")):
+        return _Asyncpg(database)
+    raise InvalidArgument(
+        f"database is {describe(database)}; it must be an AsyncSession or AsyncConnection of SQLAlchemy, or a"
+        " connection of asyncpg or psycopg. Take a connection from a pool or an engine first, and use holdfast.guard"
+        " for a synchronous one"
+    )
