@@ -1,22 +1,35 @@
-"""The guards, with the PostgreSQL of DATABASE_URL and its schema `holdfast`. ClientScenariosIT runs this."""
+"""The forms of the guards that only Python has. GuardScenariosIT runs this, and has the rules for all languages.
 
+It needs the PostgreSQL of DATABASE_URL with its schema `holdfast`, and the MariaDB of MYSQL_URL.
+"""
+
+import asyncio
+import contextlib
+import gc
+import importlib.util
 import os
 import sqlite3
-import sys
-import types
+import threading
 import unittest
-from urllib.parse import parse_qs, urlsplit
+import warnings
+from concurrent.futures import ThreadPoolExecutor
 
 import django.conf
 import django.db
 import psycopg2
+import pymysql
 import sqlalchemy
 import sqlalchemy.orm
+from forms import until
+from libraries import place
 
-from holdfast import InvalidArgument, RowMissing, StaleToken, UsageError
-from holdfast.guard import fenced_transaction, fenced_update
+from holdfast import InvalidArgument, LockLost, RowMissing, StaleToken, UsageError
+from holdfast.guard import aio, fenced_transaction, fenced_update, present
+from holdfast.testing import InMemoryCluster
 
-URL = os.environ["DATABASE_URL"]
+URL, MYSQL_URL = os.environ["DATABASE_URL"], os.environ["MYSQL_URL"]
+ENGINE_URL = URL.replace("postgresql:", "postgresql+psycopg2:")
+HAS_NEW_DRIVERS = importlib.util.find_spec("psycopg") and importlib.util.find_spec("asyncpg")
 TABLE, QUOTED, COLUMN = 'odd "%s :a ?', '"odd ""%s :a ?"', "select"
 TOKEN = 2**60 + 1  # not exact as a float
 
@@ -74,6 +87,10 @@ class Updates:
 
 
 class Transactions(Updates):
+    def setUp(self):
+        super().setUp()
+        self.admin("DELETE FROM holdfast.fencing WHERE resource LIKE '%.test_%'")
+
     def transaction(self, token, value):
         with fenced_transaction(self.database, token, self.id()):
             self.update(TOKEN, {COLUMN: value})
@@ -81,13 +98,62 @@ class Transactions(Updates):
                 raise KeyError
 
     def test_a_transaction_commits_unless_its_token_is_stale_or_its_block_fails(self):
-        self.admin("DELETE FROM holdfast.fencing")
         self.transaction(TOKEN, "first")
         self.assertRaises(StaleToken, self.transaction, TOKEN - 1, "late")
         self.assertRaises(KeyError, self.transaction, TOKEN + 1, "fails")
         self.assertEqual(self.row()[0], "first")
         self.transaction(TOKEN, "again")
         self.assertEqual(self.row()[0], "again")
+
+    def test_a_transaction_is_also_a_decorator(self):
+        work = fenced_transaction(self.database, TOKEN, self.id())(lambda: self.update(TOKEN, add={"stock": 1}))
+        work(), work()
+        self.assertEqual(self.row()[1], 7)
+
+    def test_a_transaction_without_a_block_warns(self):
+        with self.assertWarnsRegex(RuntimeWarning, "without `with`"):
+            fenced_transaction(self.database, TOKEN, self.id())
+
+
+class ImplicitTransactions(Transactions):
+    """For libraries that begin a transaction at the first statement."""
+
+    warns_after_a_write = True
+
+    def test_a_transaction_commits_after_a_read_with_a_warning(self):
+        self.assertRaises(RowMissing, self.update, TOKEN, where={"id": 3})
+        with self.assertWarnsRegex(RuntimeWarning, "has only read") as caught:
+            self.transaction(TOKEN, "stored")
+        self.assertEqual((self.row()[0], caught.filename), ("stored", __file__))
+
+    def test_a_transaction_does_not_commit_an_earlier_write(self):
+        self.update(TOKEN, add={"stock": 1})
+        with self.assertWarnsRegex(RuntimeWarning, "has written") if self.warns_after_a_write else no_warning():
+            self.transaction(TOKEN, "undone")
+        self.database.rollback()
+        self.assertEqual(self.row(), (None, 5, None))
+
+    def test_a_token_is_presented_to_the_open_transaction(self):
+        present(self.database, TOKEN, self.id())
+        self.database.rollback()
+        present(self.database, TOKEN - 1, self.id())
+        self.commit()
+        self.assertRaises(StaleToken, present, self.database, TOKEN - 2, self.id())
+        self.assertRaises(StaleToken, present, self.database, TOKEN - 1, self.id(), once=True)
+
+    def test_a_write_after_a_commit_in_the_block_is_still_fenced(self):
+        with self.assertRaisesRegex(StaleToken, "by itself"), fenced_transaction(self.database, TOKEN, self.id()):
+            self.commit()
+            self.admin(f"SELECT holdfast.require('{self.id()}', {TOKEN + 1})")
+            self.update(TOKEN, {COLUMN: "late"})
+        self.assertIsNone(self.row()[0])
+
+
+@contextlib.contextmanager
+def no_warning():
+    with warnings.catch_warnings():
+        warnings.simplefilter("error", RuntimeWarning)
+        yield
 
 
 class Sqlite(Updates, unittest.TestCase):
@@ -100,68 +166,219 @@ class Sqlite(Updates, unittest.TestCase):
     def test_an_unknown_column_is_not_a_string(self):
         self.assertRaises(sqlite3.OperationalError, self.update, TOKEN, where={"id": 1, "typo": "typo"})
 
+    def test_a_column_that_rounds_the_token_is_reported(self):
+        self.admin(f"ALTER TABLE {QUOTED} ADD COLUMN rounded real")
+        self.update(2**40, column="rounded")
+        self.assertRaisesRegex(UsageError, "make it a bigint", self.update, TOKEN, column="rounded")
 
-class ChangedRows(unittest.TestCase):
-    """A fake of a driver for MySQL, which does not count a row whose values stay the same."""
+    def test_the_refusal_for_a_lost_lock_is_both_errors(self):
+        cluster = InMemoryCluster()
+        held = cluster.connect().lock("a")
+        cluster.expire("a")
+        for kind in (StaleToken, LockLost):
+            self.assertRaisesRegex(kind, "not renewed", self.update, held, {COLUMN: "late"})
+        self.update(held.token)
 
-    def test_a_repeated_write_is_accepted_unless_the_present_token_is_newer(self):
-        class Cursor:
-            rowcount, description = 0, True
-
-            def execute(self, sql, _):
-                self.fetchall = lambda: [(present if sql.endswith("FOR UPDATE") else TOKEN,)]
-
-            def close(self):
-                pass
-
-        sys.modules["fakemysql"] = types.SimpleNamespace(paramstyle="format")
-        database = type("Connection", (), {"__module__": "fakemysql", "cursor": Cursor})()
-        present = TOKEN
-        fenced_update(database, TOKEN, "orders", where={"id": 1})
-        present = TOKEN + 1
-        self.assertRaises(StaleToken, fenced_update, database, TOKEN, "orders", where={"id": 1})
+    def test_the_child_of_a_fork_writes_with_the_hold_of_its_parent(self):
+        with InMemoryCluster().connect().lock("a") as held, warnings.catch_warnings():
+            warnings.simplefilter("ignore", DeprecationWarning)  # for a fork beside threads
+            if os.fork() == 0:
+                with contextlib.suppress(Exception):
+                    os._exit(self.update(held) or 7)
+                os._exit(1)
+            self.assertEqual(os.waitstatus_to_exitcode(os.wait()[1]), 7)
 
 
-class Psycopg(Transactions, unittest.TestCase):
+class MariaDb(Updates, unittest.TestCase):
+    def connect(self):
+        return pymysql.connect(**place(MYSQL_URL), sql_mode="ANSI_QUOTES")
+
+    def admin(self, sql):
+        with self.database.cursor() as cursor:
+            cursor.execute(sql)
+            return cursor.fetchall()
+
+    def test_a_column_that_cuts_the_token_off_is_reported(self):
+        self.update(2**31 - 2, column="stock")
+        self.assertRaisesRegex(UsageError, "make it a bigint", self.update, TOKEN, column="stock")
+
+    def test_only_postgresql_has_fenced_transactions(self):
+        self.assertRaisesRegex(InvalidArgument, "Use fenced_update", fenced_transaction, self.database, TOKEN, "a")
+
+
+class Psycopg2(ImplicitTransactions, unittest.TestCase):
+    warns_after_a_write = False
+
     def connect(self):
         return psycopg2.connect(URL)
 
-    def test_an_inner_transaction_cannot_commit_the_outer_one(self):
+    def test_another_thread_cannot_use_the_connection_of_a_transaction(self):
         with fenced_transaction(self.database, TOKEN, self.id()):
-            self.assertRaisesRegex(UsageError, "already", self.transaction, TOKEN, "inner")
+            self.assertIsInstance(ThreadPoolExecutor().submit(self.transaction, TOKEN, "a").exception(), UsageError)
 
-    def test_a_write_after_a_commit_in_the_block_is_still_fenced(self):
-        with self.assertRaisesRegex(StaleToken, "by itself"), fenced_transaction(self.database, TOKEN, self.id()):
-            self.commit()
-            self.admin(f"SELECT holdfast.require('{self.id()}', {TOKEN + 1})")
-            self.update(TOKEN, {COLUMN: "late"})
-        self.assertIsNone(self.row()[0])
-
-    def test_a_transaction_refuses_autocommit(self):
+    def test_in_autocommit_mode_a_transaction_works_and_a_bare_token_is_refused(self):
         self.database.autocommit = True
+        self.assertRaises(KeyError, self.transaction, TOKEN, "fails")
+        self.assertIsNone(self.row()[0])
+        self.assertRaisesRegex(UsageError, "autocommit", present, self.database, TOKEN, self.id())
+
+    def test_the_limit_of_the_application_for_a_wait_stays(self):
+        with self.database.cursor() as cursor:
+            cursor.execute("SET lock_timeout = '5min'")
+            self.update(TOKEN)
+            cursor.execute("SHOW lock_timeout")
+            self.assertEqual(cursor.fetchone(), ("5min",))
+
+
+class RawConnectionOfSqlAlchemy(Transactions, unittest.TestCase):
+    def connect(self):
+        return sqlalchemy.create_engine(ENGINE_URL).raw_connection()
+
+
+class KeepsLock:
+    """For libraries in which a release waits for the commit."""
+
+    def test_the_lock_is_renewed_until_the_commit_and_free_after_it(self):
+        locks, left = InMemoryCluster().connect(), [4]
+        with self.begin():
+            with locks.lock("a", ttl=4) as held:
+                self.update(held)
+            self.assertFalse(held.is_held)
+            until(lambda: left.append(locks.get("a").holders[0].remaining) or left[-1] > left[-2])
+            self.assertTrue(locks.check("a", held.token))
+        self.await_free(locks)
+
+    def await_free(self, locks):
+        self.assertIsNone(locks.get("a"))
+
+    def test_close_leaves_a_lock_to_its_transaction(self):
+        cluster = InMemoryCluster()
+        with self.begin():
+            with cluster.connect() as locks:
+                held = locks.lock("a", ttl=600)
+                self.update(held)
+            self.assertTrue(cluster.connect().check("a", held.token))
+        self.await_free(cluster.connect())
+
+
+class SqlAlchemyConnection(ImplicitTransactions, KeepsLock, unittest.TestCase):
+    def connect(self):
+        return sqlalchemy.create_engine(ENGINE_URL, future=True).connect()
+
+    def begin(self):
+        return self.database.begin()
+
+    def await_free(self, locks):
+        until(lambda: locks.get("a") is None)
+
+    def test_in_autocommit_mode_a_release_waits_for_nothing(self):
+        self.database = self.database.execution_options(isolation_level="AUTOCOMMIT")
+        locks = InMemoryCluster().connect()
+        with locks.lock("a", ttl=600) as held:
+            self.update(held)
+        self.assertIsNone(locks.get("a"))
+        self.database.rollback()
         self.assertRaisesRegex(UsageError, "autocommit", self.transaction, TOKEN, "unprotected")
 
 
-class SqlAlchemyConnection(Transactions, unittest.TestCase):
+class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
     def connect(self):
-        return sqlalchemy.create_engine(URL, future=True).connect()
+        return sqlalchemy.orm.scoped_session(sqlalchemy.orm.sessionmaker(sqlalchemy.create_engine(ENGINE_URL)))
+
+    def begin(self):
+        return self.database.begin()
+
+    def test_a_dropped_session_frees_the_lock(self):
+        locks, session = InMemoryCluster().connect(), self.database.session_factory()
+        with locks.lock("a", ttl=600) as held:
+            fenced_update(session, held, TABLE, where={"id": 1})
+        self.assertIsNotNone(locks.get("a"))
+        del session
+        until(lambda: gc.collect() >= 0 and locks.get("a") is None)
+
+    def test_an_engine_is_refused(self):
+        with self.assertRaisesRegex(InvalidArgument, "Take a connection"):
+            fenced_update(self.database.get_bind(), TOKEN, TABLE, where={"id": 1})
 
 
-class SqlAlchemySession(Transactions, unittest.TestCase):
-    def connect(self):
-        return sqlalchemy.orm.Session(sqlalchemy.create_engine(URL))
-
-
-class Django(Transactions, unittest.TestCase):
+class Django(Transactions, KeepsLock, unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        url = urlsplit(URL)
-        options = {name: values[0] for name, values in parse_qs(url.query).items()}
-        place = {"HOST": url.hostname, "PORT": url.port, "NAME": url.path[1:], "OPTIONS": options}
-        django.conf.settings.configure(DATABASES={"default": {"ENGINE": "django.db.backends.postgresql", **place}})
+        at = place(URL)
+        database = {"HOST": at["host"], "PORT": at["port"], "NAME": at["database"], "USER": at["user"]}
+        django.conf.settings.configure(DATABASES={"default": {"ENGINE": "django.db.backends.postgresql", **database}})
+        django.setup()
 
     def connect(self):
         return django.db.connection
+
+    def begin(self):
+        return django.db.transaction.atomic()
+
+    def test_a_block_can_ask_for_its_rollback(self):
+        with fenced_transaction(self.database, TOKEN, self.id()):
+            self.update(TOKEN, {COLUMN: "undone"})
+            django.db.transaction.set_rollback(True)
+        self.assertIsNone(self.row()[0])
+
+    def test_debits_inside_an_outer_transaction_are_all_stored(self):
+        locks, start = InMemoryCluster().connect(), threading.Barrier(4)
+
+        def debit(_):
+            with contextlib.closing(django.db.connection), self.begin(), django.db.connection.cursor() as cursor:
+                start.wait()
+                with locks.lock("a", ttl=600) as held:
+                    cursor.execute(f"SELECT stock FROM {QUOTED} WHERE id = 1")
+                    self.update(held, {"stock": cursor.fetchone()[0] - 1})
+                cursor.execute("SELECT pg_sleep(0.02)")
+
+        list(ThreadPoolExecutor(4).map(debit, range(20)))
+        self.assertEqual(self.row()[1], -15)
+
+
+if HAS_NEW_DRIVERS:
+    import asyncpg
+    import psycopg
+    import psycopg.rows
+
+    class Psycopg(ImplicitTransactions, unittest.TestCase):
+        def connect(self):
+            return psycopg.connect(URL, row_factory=psycopg.rows.scalar_row)
+
+        # psycopg itself forbids a commit in a block.
+        test_a_write_after_a_commit_in_the_block_is_still_fenced = None
+
+        def test_a_pipeline_gets_the_right_results(self):
+            with self.database.pipeline():
+                self.transaction(TOKEN, "stored")
+                self.assertRaises(StaleToken, self.update, TOKEN - 1)
+            self.assertEqual(self.row()[0], "stored")
+
+        def test_in_autocommit_mode_both_blocks_nest_in_either_order(self):
+            self.database.autocommit = True
+            with self.database.transaction(force_rollback=True):
+                self.transaction(TOKEN, "undone")
+            with fenced_transaction(self.database, TOKEN, self.id()), self.database.transaction():
+                self.update(TOKEN, add={"stock": 1})
+            self.assertEqual(self.row()[:2], (None, 6))
+
+        def test_the_guards_for_asyncio_take_their_own_handles_only(self):
+            async def run():
+                async with asyncpg.create_pool(URL, min_size=1) as pool:
+                    await aio.fenced_update(pool, 10, TABLE, where={"id": 1}, column=COLUMN)
+                    self.assertRaisesRegex(InvalidArgument, "Take a connection", aio.fenced_transaction, pool, 1, "a")
+                    self.assertRaisesRegex(InvalidArgument, "holdfast.guard.aio", fenced_transaction, pool, 1, "a")
+                self.assertRaisesRegex(InvalidArgument, "synchronous", aio.fenced_transaction, self.database, 1, "a")
+                async with await psycopg.AsyncConnection.connect(URL) as database:
+                    await database.execute("SELECT 1")
+                    with self.assertWarnsRegex(RuntimeWarning, "has only read"):
+                        async with aio.fenced_transaction(database, TOKEN, self.id()):
+                            await aio.fenced_update(database, TOKEN, TABLE, add={"stock": 1}, where={"id": 1})
+                    self.assertEqual(self.row(), ("10", 6, TOKEN))
+                    with self.assertRaises(StaleToken):
+                        await aio.present(database, TOKEN - 1, self.id())
+
+            asyncio.run(run())
 
 
 if __name__ == "__main__":

@@ -16,9 +16,14 @@ public final class TestDatabase implements AutoCloseable {
 
     /** Starts the server. */
     public TestDatabase() {
+        this(100);
+    }
+
+    /** Starts a server that accepts this many connections. */
+    public TestDatabase(int maxConnections) {
         try {
             server = EmbeddedPostgres.builder()
-                    .setServerConfig("max_connections", "100")
+                    .setServerConfig("max_connections", Integer.toString(maxConnections))
                     .start();
             try (Connection connection = server.getPostgresDatabase().getConnection();
                     Statement statement = connection.createStatement()) {

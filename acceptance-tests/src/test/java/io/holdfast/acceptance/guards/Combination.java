@@ -1,0 +1,99 @@
+package io.holdfast.acceptance.guards;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * A language, a library and a database for which the manual promises a guard.
+ *
+ * @param library the name that the driver of the language knows
+ * @param title the name in the table of the manual
+ * @param keepsLock whether a lock lasts until the commit of its write; otherwise the client warns
+ */
+record Combination(Language language, String library, String title, Server server, boolean keepsLock) {
+    enum Language {
+        JAVA("Java"),
+        PYTHON("Python"),
+        /** Debian's Python, with older versions of the libraries. */
+        OLDER_PYTHON("Python"),
+        NODE("Node.js");
+
+        final String title;
+
+        Language(String title) {
+            this.title = title;
+        }
+    }
+
+    enum Server {
+        POSTGRESQL("PostgreSQL"),
+        MARIADB("MariaDB");
+
+        final String title;
+
+        Server(String title) {
+            this.title = title;
+        }
+    }
+
+    static List<Combination> all() {
+        Server postgres = Server.POSTGRESQL;
+        Server maria = Server.MARIADB;
+        List<Combination> all = new ArrayList<>();
+        add(all, Language.JAVA, "jdbc", "JDBC", false, postgres, maria);
+        add(all, Language.JAVA, "jpa", "JPA (Hibernate)", false, postgres, maria);
+        add(all, Language.JAVA, "spring", "Spring's transactions", true, postgres, maria);
+        add(all, Language.PYTHON, "django", "Django", true, postgres, maria);
+        add(all, Language.PYTHON, "sqlalchemy", "SQLAlchemy", true, postgres, maria);
+        add(all, Language.OLDER_PYTHON, "django", "Django", true, postgres);
+        add(all, Language.OLDER_PYTHON, "sqlalchemy", "SQLAlchemy", true, postgres);
+        add(all, Language.PYTHON, "sqlalchemy-async", "SQLAlchemy with asyncio", true, postgres);
+        add(all, Language.OLDER_PYTHON, "sqlalchemy-async", "SQLAlchemy with asyncio", true, maria);
+        add(all, Language.PYTHON, "psycopg2", "psycopg2", false, postgres);
+        add(all, Language.PYTHON, "psycopg", "psycopg 3", false, postgres);
+        add(all, Language.PYTHON, "psycopg-async", "psycopg 3 with asyncio", false, postgres);
+        add(all, Language.PYTHON, "asyncpg", "asyncpg", false, postgres);
+        add(all, Language.PYTHON, "pymysql", "PyMySQL", false, maria);
+        add(all, Language.PYTHON, "mysqlclient", "mysqlclient", false, maria);
+        add(all, Language.PYTHON, "mysql-connector", "MySQL Connector", false, maria);
+        add(all, Language.NODE, "pg", "pg", false, postgres);
+        add(all, Language.NODE, "mysql2", "mysql2", false, maria);
+        add(all, Language.NODE, "knex", "knex", false, postgres, maria);
+        add(all, Language.NODE, "drizzle", "Drizzle", false, postgres, maria);
+        add(all, Language.NODE, "typeorm", "TypeORM", false, postgres, maria);
+        return all;
+    }
+
+    private static void add(
+            List<Combination> all,
+            Language language,
+            String library,
+            String title,
+            boolean keepsLock,
+            Server... servers) {
+        for (Server server : servers) {
+            all.add(new Combination(language, library, title, server, keepsLock));
+        }
+    }
+
+    /** {@return all combinations, or those in whose name the expression of {@code -Dguards.only} is found} */
+    static List<Combination> chosen() {
+        Pattern only = Pattern.compile(System.getProperty("guards.only", ""), Pattern.CASE_INSENSITIVE);
+        return all().stream().filter(it -> only.matcher(it.toString()).find()).toList();
+    }
+
+    /** {@return the chosen combinations that have fenced transactions} */
+    static List<Combination> withPostgres() {
+        return chosen().stream().filter(Combination::isPostgres).toList();
+    }
+
+    boolean isPostgres() {
+        return server == Server.POSTGRESQL;
+    }
+
+    @Override
+    public String toString() {
+        return language + " " + library + " " + server;
+    }
+}

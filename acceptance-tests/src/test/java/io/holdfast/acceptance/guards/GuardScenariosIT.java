@@ -1,0 +1,345 @@
+package io.holdfast.acceptance.guards;
+
+import static io.holdfast.acceptance.guards.Steps.FAIL;
+import static io.holdfast.acceptance.guards.Steps.PAUSE;
+import static io.holdfast.acceptance.guards.Steps.RELEASE;
+import static io.holdfast.acceptance.guards.Steps.add;
+import static io.holdfast.acceptance.guards.Steps.addWhere;
+import static io.holdfast.acceptance.guards.Steps.claim;
+import static io.holdfast.acceptance.guards.Steps.fenced;
+import static io.holdfast.acceptance.guards.Steps.ignoringErrors;
+import static io.holdfast.acceptance.guards.Steps.lock;
+import static io.holdfast.acceptance.guards.Steps.record;
+import static io.holdfast.acceptance.guards.Steps.sql;
+import static io.holdfast.acceptance.guards.Steps.token;
+import static io.holdfast.acceptance.guards.Steps.transaction;
+import static io.holdfast.acceptance.guards.Steps.unknownHandle;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.acceptance.guards.Combination.Language;
+import io.holdfast.acceptance.guards.Combination.Server;
+import io.holdfast.acceptance.guards.GuardDriver.Ending;
+import io.holdfast.acceptance.guards.GuardDriver.Run;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The rules of a guard. Each {@link Combination} of language, library and database must keep all of them. */
+class GuardScenariosIT {
+    /** As after a restore; a floating-point number would not tell it from its neighbours. */
+    private static final long TOKEN = (1L << 60) + 5;
+
+    private static final Map<Language, GuardDriver> DRIVERS = new EnumMap<>(Language.class);
+    private static GuardServers servers;
+
+    @Retention(RetentionPolicy.RUNTIME)
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("io.holdfast.acceptance.guards.Combination#chosen")
+    @interface ForEachGuard {}
+
+    @Retention(RetentionPolicy.RUNTIME)
+    @ParameterizedTest(name = "{0}", allowZeroInvocations = true)
+    @MethodSource("io.holdfast.acceptance.guards.Combination#withPostgres")
+    @interface ForEachFencedTransaction {}
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws Exception {
+        servers = new GuardServers(folder);
+    }
+
+    @AfterAll
+    static void stop() throws SQLException {
+        DRIVERS.values().forEach(GuardDriver::close);
+        servers.close();
+    }
+
+    private static Run run(Combination guard, Object... steps) {
+        return DRIVERS.computeIfAbsent(guard.language(), it -> new GuardDriver(it, servers))
+                .start(guard, steps);
+    }
+
+    private static int newAccount(Combination guard) {
+        return servers.newAccount(guard.server());
+    }
+
+    private static long change(Combination guard, int account) {
+        return servers.change(guard.server(), account);
+    }
+
+    /** {@return a new name for locks and resources, which is also a prefix for entries of the ledger} */
+    private static String newName(Combination guard) {
+        return "name-" + newAccount(guard) + "/";
+    }
+
+    private static void await(Callable<Boolean> condition) {
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(10))
+                .until(condition);
+    }
+
+    @ForEachGuard
+    void an_older_token_is_refused_and_the_error_states_only_what_the_guard_knows(Combination guard) {
+        int account = newAccount(guard);
+        run(guard, token(TOKEN, claim(account), claim(account), add(account, 1), add(account, 1)))
+                .succeeds();
+
+        Ending late = run(guard, token(TOKEN - 1, add(account, 10))).ends("StaleToken");
+        Ending again =
+                run(guard, token(TOKEN, addWhere("id", account, 10, true))).ends("StaleToken");
+
+        assertThat(List.of(late.token(), late.newest())).containsExactly("" + (TOKEN - 1), "" + TOKEN);
+        assertThat(again.message()).contains("has claimed it or has written already");
+        assertThat(again.newest()).isEqualTo(again.token());
+        assertThat(change(guard, account)).isEqualTo(2);
+    }
+
+    @ForEachGuard
+    void a_condition_for_no_row_or_for_several_writes_nothing(Combination guard) {
+        int first = newAccount(guard);
+        int second = newAccount(guard);
+        servers.execute(guard.server(), "UPDATE accounts SET branch = " + first + " WHERE id = " + second);
+        run(guard, token(TOKEN, claim(second))).succeeds();
+
+        run(guard, token(TOKEN, add(-1, 1))).ends("RowMissing");
+        run(guard, token(TOKEN, addWhere("branch", first, 1, false))).ends("UsageError");
+        run(guard, token(TOKEN - 1, addWhere("branch", first, 1, false))).ends("UsageError");
+
+        assertThat(List.of(change(guard, first), change(guard, second))).containsOnly(0L);
+    }
+
+    @ForEachGuard
+    void a_guard_proves_what_its_handle_is_before_it_writes(Combination guard) {
+        if (guard.language() == Language.JAVA) {
+            return; // the compiler proves it
+        }
+        int account = newAccount(guard);
+        String name = newName(guard);
+
+        Ending single = run(guard, token(TOKEN, unknownHandle(add(account, 1)))).awaitEnd();
+        run(guard, token(TOKEN, unknownHandle(fenced(name, record(name))))).ends("InvalidArgument");
+
+        // One statement is also right on a wrapper that answers like the library.
+        assertThat(single.error()).as(single.message()).isIn("", "InvalidArgument");
+        assertThat(change(guard, account)).isEqualTo(single.error().isEmpty() ? 1 : 0);
+        assertThat(servers.ledger(guard.server(), name)).isEmpty();
+    }
+
+    @ForEachGuard
+    void nothing_is_written_for_a_hold_that_has_ended(Combination guard) {
+        int account = newAccount(guard);
+
+        run(guard, lock(newName(guard), RELEASE, add(account, 1))).ends("LockLost");
+
+        assertThat(change(guard, account)).isZero();
+    }
+
+    @ForEachFencedTransaction
+    void a_fenced_transaction_neither_starts_nor_commits_for_a_hold_that_has_ended(Combination guard) {
+        String name = newName(guard);
+
+        run(guard, lock(name, RELEASE, fenced(name, record(name)))).ends("LockLost");
+        run(guard, lock(name, fenced(name, record(name), RELEASE))).ends("LockLost");
+
+        assertThat(servers.ledger(guard.server(), name)).isEmpty();
+    }
+
+    @ForEachGuard
+    void a_fenced_update_is_part_of_the_open_transaction(Combination guard) {
+        int account = newAccount(guard);
+        String name = newName(guard);
+
+        run(guard, token(TOKEN, transaction(add(account, 10), FAIL))).ends("Failed");
+        run(guard, token(TOKEN - 1, add(account, 1))).succeeds();
+        run(guard, token(TOKEN - 2, transaction(record(name), ignoringErrors(add(account, 10)))))
+                .succeeds();
+
+        assertThat(change(guard, account)).isEqualTo(1);
+        assertThat(servers.ledger(guard.server(), name)).containsExactly(name);
+    }
+
+    @ForEachFencedTransaction
+    void a_fenced_transaction_ends_only_a_transaction_that_it_has_begun(Combination guard) {
+        String name = newName(guard);
+        Object failing = ignoringErrors(fenced(name, record(name + "failed"), FAIL));
+        Object stale = ignoringErrors(token(TOKEN - 1, fenced(name, record(name + "stale"))));
+
+        run(guard, token(TOKEN, fenced(name, record(name + "alone")), failing, stale))
+                .succeeds();
+        run(guard, token(TOKEN, transaction(fenced(name, record(name + "first in a rollback")), FAIL)))
+                .ends("Failed");
+        run(guard, token(TOKEN, transaction(record(name + "before"), fenced(name, record(name + "rollback")), FAIL)))
+                .ends("Failed");
+        run(
+                        guard,
+                        token(
+                                TOKEN,
+                                transaction(
+                                        record(name + "outer"), failing, stale, fenced(name, record(name + "inner")))))
+                .succeeds();
+
+        assertThat(servers.ledger(guard.server(), name))
+                .containsExactlyInAnyOrder(name + "alone", name + "outer", name + "inner");
+    }
+
+    @ForEachFencedTransaction
+    void fenced_transactions_for_two_locks_commit_together(Combination guard) {
+        String name = newName(guard);
+
+        run(guard, token(TOKEN, fenced(name, fenced(name + "b", record(name + "failed")), FAIL)))
+                .ends("Failed");
+        run(guard, token(TOKEN, fenced(name, fenced(name + "b", record(name + "both")))))
+                .succeeds();
+
+        assertThat(servers.ledger(guard.server(), name)).containsExactly(name + "both");
+    }
+
+    @ForEachGuard
+    void the_database_keeps_a_token_from_falling(Combination guard) {
+        int account = newAccount(guard);
+        String save = "UPDATE accounts SET last_fencing_token = %s WHERE id = " + account;
+
+        run(guard, token(TOKEN, claim(account), sql(save.formatted("NULL")), sql(save.formatted("1"))))
+                .succeeds();
+
+        run(guard, token(TOKEN - 1, add(account, 1))).ends("StaleToken");
+    }
+
+    @ForEachGuard
+    void a_late_write_and_that_of_the_holder_do_not_deadlock(Combination guard) {
+        int account = newAccount(guard);
+        Run open = run(guard, token(TOKEN, transaction(add(account, 1), PAUSE))).awaitPause();
+        Run late = run(guard, token(TOKEN - 1, transaction(add(account, 10))));
+        await(() -> servers.blockedStatements(guard.server()) == 1);
+        Run holder = run(guard, token(TOKEN + 1, transaction(add(account, 100))));
+        await(() -> servers.blockedStatements(guard.server()) == 2);
+
+        open.proceed().succeeds();
+
+        late.ends("StaleToken");
+        holder.succeeds();
+        assertThat(change(guard, account)).isEqualTo(101);
+    }
+
+    @Test
+    void a_frozen_holder_delays_the_next_one_for_a_bounded_time() {
+        List<Run> frozen = new ArrayList<>();
+        List<Run> updates = new ArrayList<>();
+        List<Run> transactions = new ArrayList<>();
+        for (Combination guard : Combination.withPostgres()) {
+            int account = newAccount(guard);
+            String name = newName(guard);
+            frozen.add(run(guard, token(TOKEN, transaction(claim(account), fenced(name, PAUSE))))
+                    .awaitPause());
+            updates.add(run(guard, token(TOKEN + 1, add(account, 1))));
+            transactions.add(run(guard, token(TOKEN + 1, fenced(name))));
+        }
+
+        updates.forEach(it -> assertThat(it.ends("Other").message()).contains("lock timeout"));
+        transactions.forEach(it -> assertThat(it.ends("Other").message()).containsPattern("pid \\d+"));
+        frozen.forEach(it -> it.proceed().succeeds());
+    }
+
+    @ForEachGuard
+    void a_lock_lasts_until_the_commit_or_the_client_warns(Combination guard) {
+        int account = newAccount(guard);
+        String name = newName(guard);
+        // A client warns once, so this scenario needs a new process.
+        try (GuardDriver driver = new GuardDriver(guard.language(), servers)) {
+            driver.start(guard, lock(name, transaction(add(account, 1))), lock(name, add(account, 1)))
+                    .succeeds();
+            assertThat(driver.warnings).isEmpty();
+
+            Run early = driver.start(guard, transaction(lock(name, add(account, 1)), PAUSE))
+                    .awaitPause();
+
+            assertThat(servers.isLocked(name)).isEqualTo(guard.keepsLock());
+            if (!guard.keepsLock()) {
+                await(() -> !driver.warnings.isEmpty());
+            }
+            early.proceed().succeeds();
+            await(() -> !servers.isLocked(name));
+            assertThat(driver.warnings).hasSize(guard.keepsLock() ? 0 : 1);
+            assertThat(change(guard, account)).isEqualTo(3);
+        }
+    }
+
+    @ForEachGuard
+    void a_rollback_frees_a_lock_that_has_waited_for_the_commit(Combination guard) {
+        String name = newName(guard);
+        Object write = guard.isPostgres() ? fenced(name, record(name)) : add(newAccount(guard), 1);
+
+        Run failing = run(guard, transaction(lock(name, write), PAUSE, FAIL)).awaitPause();
+
+        assertThat(servers.isLocked(name)).isEqualTo(guard.keepsLock());
+        failing.proceed().ends("Failed");
+        await(() -> !servers.isLocked(name));
+    }
+
+    @ForEachGuard
+    void a_transaction_can_take_the_same_lock_twice(Combination guard) {
+        int account = newAccount(guard);
+        String name = newName(guard);
+        Object block = lock(name, addWhere("id", account, 1, true));
+
+        run(guard, transaction(block, block)).succeeds();
+
+        assertThat(change(guard, account)).isEqualTo(2);
+        await(() -> !servers.isLocked(name));
+    }
+
+    @Test
+    void locks_that_wait_for_two_commits_do_not_deadlock() {
+        List<Run> runs = new ArrayList<>();
+        for (Combination guard : Combination.chosen()) {
+            String name = newName(guard);
+            for (List<String> order : List.of(List.of("a", "b"), List.of("b", "a"))) {
+                Object first = lock(List.of(name + order.get(0)), Duration.ofSeconds(8), claim(newAccount(guard)));
+                runs.add(run(guard, transaction(first, PAUSE, lock(name + order.get(1))))
+                        .awaitPause());
+            }
+        }
+
+        runs.forEach(Run::proceed);
+
+        runs.forEach(Run::succeeds);
+    }
+
+    @Test
+    void the_recipe_of_the_manual_debits_while_the_balance_allows_it() throws Exception {
+        servers.execute(Server.POSTGRESQL, "INSERT INTO accounts (id, balance) VALUES (1, 70)");
+        String[] python = {GuardDriver.PYTHON, GuardDriver.INTEGRATIONS + "/python/examples/debit.py"};
+        String[] node = {"node", GuardDriver.INTEGRATIONS + "/node/target/tests/examples/debit.js"};
+
+        for (String expected : List.of("debited", "declined")) {
+            assertThat(servers.runWithServers(python)).isEqualTo(expected);
+            assertThat(servers.runWithServers(node)).isEqualTo(expected);
+        }
+
+        assertThat(servers.number(Server.POSTGRESQL, "SELECT balance FROM accounts WHERE id = 1"))
+                .isEqualTo(10);
+    }
+
+    @Test
+    void the_forms_that_only_python_has_work_with_the_oldest_and_the_newest_libraries() throws Exception {
+        for (String python : List.of("/usr/bin/python3", GuardDriver.PYTHON)) {
+            assertThat(servers.runWithServers(python, GuardDriver.INTEGRATIONS + "/python/tests/guards.py"))
+                    .endsWith("OK");
+        }
+    }
+}
