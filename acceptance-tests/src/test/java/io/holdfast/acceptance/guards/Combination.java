@@ -57,11 +57,11 @@ record Combination(Language language, String library, String title, Server serve
         add(all, Language.PYTHON, "pymysql", "PyMySQL", false, maria);
         add(all, Language.PYTHON, "mysqlclient", "mysqlclient", false, maria);
         add(all, Language.PYTHON, "mysql-connector", "MySQL Connector", false, maria);
-        add(all, Language.NODE, "pg", "pg", false, postgres);
-        add(all, Language.NODE, "mysql2", "mysql2", false, maria);
-        add(all, Language.NODE, "knex", "knex", false, postgres, maria);
-        add(all, Language.NODE, "drizzle", "Drizzle", false, postgres, maria);
-        add(all, Language.NODE, "typeorm", "TypeORM", false, postgres, maria);
+        add(all, Language.NODE, "pg", "pg", true, postgres);
+        add(all, Language.NODE, "mysql2", "mysql2", true, maria);
+        add(all, Language.NODE, "knex", "knex", true, postgres, maria);
+        add(all, Language.NODE, "drizzle", "Drizzle", true, postgres, maria);
+        add(all, Language.NODE, "typeorm", "TypeORM", true, postgres, maria);
         return all;
     }
 
