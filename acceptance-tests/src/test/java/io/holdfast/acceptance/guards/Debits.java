@@ -31,7 +31,7 @@ final class Debits {
         LockRequest request = LockRequest.of("accounts/1").withMaxWait(ofSeconds(5));
 
         try (HeldLock lock = client.locks().hold(request);
-                Connection connection = pool.getConnection()) { // the pool rolls back after an exception
+                Connection connection = pool.getConnection()) { // HikariCP rolls back after an exception
             connection.setAutoCommit(false);
             debit.claim(connection, lock).orElseThrow(); // from here on, earlier holders are refused
             if (readBalance(connection) >= 30) {
