@@ -1,0 +1,471 @@
+package io.holdfast.acceptance.guards;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import com.zaxxer.hikari.HikariDataSource;
+import io.holdfast.acceptance.guards.Combination.Server;
+import io.holdfast.client.Acquisition;
+import io.holdfast.client.Grant;
+import io.holdfast.client.HeldLock;
+import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
+import io.holdfast.client.LockRequest;
+import io.holdfast.client.RenewalTerms;
+import io.holdfast.guard.FencedUpdate;
+import io.holdfast.guard.FencingHold;
+import io.holdfast.guard.PostgresFence;
+import io.holdfast.guard.WriteResult;
+import io.holdfast.jepsen.resource.TestDatabase;
+import io.holdfast.spring.FencedLockRegistry;
+import io.holdfast.testing.InMemoryHoldfast;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.PersistenceConfiguration;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** What only the Java guards have: Spring, JPA and the recipes of the manual. The cluster runs in virtual time. */
+class JavaGuardsIT {
+    private static final String NAME = "accounts/1";
+    private static final FencedUpdate ADD =
+            FencedUpdate.of("accounts").set("balance = balance + 1").where("id = 1");
+    private static final Logger KEPT_LOCKS =
+            (Logger) LoggerFactory.getLogger("io.holdfast.client.internal.lease.KeptLock");
+
+    private static final Map<Server, HikariDataSource> POOLS = new EnumMap<>(Server.class);
+    private static TestDatabase postgres;
+    private static MariaDb maria;
+
+    private final InMemoryHoldfast holdfast = InMemoryHoldfast.start();
+    private final HoldfastClient client = holdfast.client();
+    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    private final JdbcTransactionManager spring = new JdbcTransactionManager(pool(Server.POSTGRESQL));
+    private final List<TransactionStatus> begun = new ArrayList<>();
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws Exception {
+        postgres = new TestDatabase();
+        maria = new MariaDb(folder);
+        for (Server server : Server.values()) {
+            HikariDataSource pool = new HikariDataSource();
+            pool.setJdbcUrl(server == Server.POSTGRESQL ? postgres.address() : mariaUrl());
+            pool.setMaximumPoolSize(3);
+            POOLS.put(server, pool);
+        }
+        jdbc(Server.POSTGRESQL).execute(PostgresFence.ddl());
+    }
+
+    @AfterAll
+    static void stop() {
+        POOLS.values().forEach(HikariDataSource::close);
+        maria.close();
+        postgres.close();
+    }
+
+    /** The table has no trigger, so that the tests show what the Java side does. */
+    @BeforeEach
+    void fill() {
+        for (Server server : Server.values()) {
+            jdbc(server).execute("DROP TABLE IF EXISTS accounts");
+            jdbc(server)
+                    .execute("CREATE TABLE accounts (id int PRIMARY KEY, balance bigint, last_fencing_token bigint)");
+            jdbc(server).execute("INSERT INTO accounts VALUES (1, 70, NULL)");
+        }
+        jdbc(Server.POSTGRESQL).execute("DELETE FROM holdfast.fencing");
+        log.start();
+        KEPT_LOCKS.addAppender(log);
+    }
+
+    @AfterEach
+    void close() {
+        begun.reversed().stream().filter(it -> !it.isCompleted()).forEach(spring::rollback);
+        KEPT_LOCKS.detachAppender(log);
+        holdfast.close();
+    }
+
+    private static String mariaUrl() {
+        return "jdbc:mariadb://" + maria.address() + "?user=root";
+    }
+
+    private static HikariDataSource pool(Server server) {
+        return Objects.requireNonNull(POOLS.get(server));
+    }
+
+    private static JdbcTemplate jdbc(Server server) {
+        return new JdbcTemplate(pool(server));
+    }
+
+    private static long value(Server server, String column) {
+        return Objects.requireNonNullElse(
+                jdbc(server).queryForObject("SELECT " + column + " FROM accounts WHERE id = 1", Long.class), 0L);
+    }
+
+    private static EntityManagerFactory hibernate(Server server) {
+        return new PersistenceConfiguration("bank")
+                .managedClass(Account.class)
+                .property("jakarta.persistence.nonJtaDataSource", pool(server))
+                .createEntityManagerFactory();
+    }
+
+    private HeldLock hold(String name) throws InterruptedException {
+        return client.locks().hold(LockRequest.of(name));
+    }
+
+    private boolean isLocked(String name) {
+        try {
+            return client.get(name, false).isPresent();
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private List<String> warnings() {
+        return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+    }
+
+    private TransactionStatus begin() {
+        begun.add(spring.getTransaction(
+                new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW)));
+        return begun.getLast();
+    }
+
+    private static WriteResult add(Server server, FencingHold hold) {
+        return jdbc(server).execute((Connection it) -> ADD.execute(it, hold));
+    }
+
+    private HeldLock writeAndClose() throws InterruptedException {
+        try (HeldLock lock = hold(NAME)) {
+            add(Server.POSTGRESQL, lock).orElseThrow();
+            return lock;
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void the_recipe_debits_while_the_balance_allows_it(Server server) throws Exception {
+        for (long expected : new long[] {40, 10, 10}) {
+            Debits.withJdbc(client, pool(server));
+            assertThat(value(server, "balance")).isEqualTo(expected);
+        }
+        assertThat(warnings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void an_entity_with_the_mapping_of_the_manual_does_not_lower_the_token(Server server) throws Exception {
+        try (EntityManagerFactory factory = hibernate(server)) {
+            Debits.withJpa(client, factory);
+            long earlier = value(server, "last_fencing_token");
+            try (HeldLock lock = hold(NAME)) {
+                factory.runInTransaction(entities -> {
+                    assertThat(entities.find(Account.class, 1).lastFencingToken).isEqualTo(earlier);
+                    Debits.withEntities(entities, lock);
+                });
+            }
+
+            assertThat(add(server, FencingHold.unchecked(earlier))).isInstanceOf(WriteResult.Stale.class);
+            assertThat(value(server, "balance")).isEqualTo(10);
+            assertThat(warnings()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_lock_of_the_registry_lasts_until_the_commit_of_a_transactional_method(Server server) throws Exception {
+        List<Boolean> lockedAtCommit = new ArrayList<>();
+        TransactionManager transactions = new JdbcTransactionManager(pool(server)) {
+            private static final long serialVersionUID = 1L;
+
+            @Override
+            protected void doCommit(DefaultTransactionStatus status) {
+                lockedAtCommit.add(isLocked(NAME));
+                super.doCommit(status);
+            }
+        };
+        try (FencedLockRegistry registry = FencedLockRegistry.create(client, ofSeconds(10), RenewalTerms.PLAIN, "")) {
+            ProxyFactory bean = new ProxyFactory(new Debits.Service(registry, jdbc(server)));
+            bean.addAdvice(new TransactionInterceptor(transactions, new AnnotationTransactionAttributeSource()));
+
+            for (long expected : new long[] {40, 10, 10}) {
+                ((Debits.Service) bean.getProxy()).debit(1);
+                assertThat(value(server, "balance")).isEqualTo(expected);
+                assertThat(isLocked(NAME)).isFalse();
+            }
+        }
+        assertThat(lockedAtCommit).containsExactly(true, true, true);
+        assertThat(warnings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_lock_lasts_until_spring_has_flushed_and_committed_the_entities(Server server) throws Exception {
+        try (EntityManagerFactory factory = hibernate(server)) {
+            EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+            HeldLock lock = hold(NAME);
+
+            new TransactionTemplate(new JpaTransactionManager(factory)).executeWithoutResult(status -> {
+                Debits.withEntities(entities, lock);
+                lock.close();
+                assertThat(isLocked(NAME)).isTrue();
+            });
+
+            assertThat(isLocked(NAME)).isFalse();
+            assertThat(value(server, "balance")).isEqualTo(40);
+        }
+    }
+
+    @Test
+    void a_kept_lock_has_ended_for_the_program_and_is_renewed_until_the_rollback() throws Exception {
+        TransactionStatus transaction = begin();
+        HeldLock lock = writeAndClose();
+
+        holdfast.clock().advance(ofSeconds(60));
+
+        assertThat(isLocked(NAME)).isTrue();
+        assertThat(List.of(lock.isHeld(), lock.grants().getFirst().isHeld())).containsOnly(false);
+        assertThatExceptionOfType(HoldfastException.LeaseLost.class).isThrownBy(() -> add(Server.POSTGRESQL, lock));
+        spring.rollback(transaction);
+        assertThat(isLocked(NAME)).isFalse();
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void a_lock_waits_only_for_the_transactions_of_its_own_writes() throws Exception {
+        TransactionStatus outer = begin();
+        HeldLock both = hold("both");
+        jdbc(Server.POSTGRESQL)
+                .execute((Connection it) -> PostgresFence.present(it, "a", both))
+                .orElseThrow();
+        hold("without a write").close();
+        TransactionStatus inner = begin();
+        jdbc(Server.POSTGRESQL)
+                .execute((Connection it) -> PostgresFence.present(it, "b", both))
+                .orElseThrow();
+        both.close();
+        var unused = writeAndClose();
+
+        spring.commit(inner);
+
+        assertThat(List.of(isLocked("without a write"), isLocked(NAME), isLocked("both")))
+                .containsExactly(false, false, true);
+        spring.commit(outer);
+        assertThat(isLocked("both")).isFalse();
+    }
+
+    @Test
+    void the_loss_of_a_kept_lock_does_not_interrupt_the_commit() throws Exception {
+        TransactionStatus transaction = begin();
+        HeldLock lock = client.locks().hold(LockRequest.of(NAME), RenewalTerms.PLAIN.interruptingHolder());
+        add(Server.POSTGRESQL, lock).orElseThrow();
+        lock.close();
+
+        holdfast.cutOff(client);
+        holdfast.clock().advance(ofSeconds(15));
+
+        assertThat(lock.lostFuture()).isDone();
+        assertThat(Thread.interrupted()).isFalse();
+        spring.commit(transaction);
+        assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(71);
+    }
+
+    @Test
+    void a_kept_lock_is_released_if_its_thread_asks_for_it_again_through_a_future() throws Exception {
+        var unusedTransaction = begin();
+        var unusedLock = writeAndClose();
+
+        CompletableFuture<Acquisition> again = client.async().acquire(LockRequest.of(NAME));
+
+        Awaitility.await().pollInSameThread().atMost(ofSeconds(60)).until(() -> {
+            holdfast.clock().advance(ofMillis(10));
+            return again.isDone();
+        });
+        assertThat(again.get()).isInstanceOf(Acquisition.Granted.class);
+        assertThat(warnings()).singleElement().asString().contains("asks for it again");
+    }
+
+    @Test
+    void short_waits_for_another_lock_release_a_kept_lock_after_its_ttl() throws Exception {
+        var unusedOther = holdfast.newClient().locks().hold(LockRequest.of("other"));
+        var unusedTransaction = begin();
+        var unusedLock = writeAndClose();
+        for (int i = 0; i < 2; i++) {
+            hold("free").close(); // not a wait, however far apart
+            holdfast.clock().advance(ofSeconds(11));
+        }
+
+        assertThat(client.tryLock("other", ofSeconds(6))).isNull();
+        assertThat(isLocked(NAME)).isTrue();
+        assertThat(client.tryLock("other", ofSeconds(8))).isNull();
+
+        assertThat(isLocked(NAME)).isFalse();
+        assertThat(warnings()).singleElement().asString().contains("has waited for other");
+    }
+
+    @Test
+    void a_lock_lasts_until_the_commit_of_a_fenced_transaction_around_it() throws Exception {
+        try (HeldLock outer = hold("outer");
+                Connection connection = pool(Server.POSTGRESQL).getConnection()) {
+            PostgresFence.runInTransaction(connection, "outer", outer, same -> {
+                try (HeldLock inner = hold(NAME)) {
+                    ADD.execute(same, inner).orElseThrow();
+                }
+                assertThat(isLocked(NAME)).isTrue();
+            });
+        }
+        assertThat(isLocked(NAME)).isFalse();
+        assertThat(warnings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void plain_jdbc_warns_once_and_only_while_the_transaction_of_the_write_is_open(Server server) throws Exception {
+        // A process warns once for each table, so each run has its own alias.
+        FencedUpdate add = FencedUpdate.of("accounts " + server + "_warns").where("id = 1");
+        try (Connection connection = pool(server).getConnection()) {
+            connection.setAutoCommit(false);
+            for (boolean commits : new boolean[] {true, false}) {
+                try (HeldLock lock = hold(NAME)) {
+                    add.execute(connection, lock).orElseThrow();
+                    if (commits) {
+                        connection.commit();
+                    } else {
+                        connection.rollback();
+                    }
+                    assertThat(Debits.readBalance(connection)).isEqualTo(70); // begins another transaction
+                }
+            }
+            assertThat(warnings()).isEmpty();
+
+            for (int i = 0; i < 2; i++) {
+                try (HeldLock lock = hold(NAME)) {
+                    add.execute(connection, lock).orElseThrow();
+                }
+            }
+            assertThat(warnings()).singleElement().asString().contains(NAME, "accounts", "is still open");
+        }
+    }
+
+    @Test
+    void a_grant_that_the_program_renews_is_checked_and_released_at_once_with_a_warning() throws Exception {
+        Grant grant = ((Acquisition.Granted) client.acquire(LockRequest.of(NAME))).grant();
+        var unused = begin();
+        jdbc(Server.POSTGRESQL)
+                .execute((Connection it) -> PostgresFence.present(it, "of a grant", grant))
+                .orElseThrow();
+
+        client.release(grant);
+
+        assertThat(isLocked(NAME)).isFalse();
+        assertThat(warnings()).singleElement().asString().contains("of a grant");
+        assertThatExceptionOfType(HoldfastException.LeaseLost.class).isThrownBy(() -> add(Server.POSTGRESQL, grant));
+    }
+
+    @Test
+    void mariadb_accepts_a_write_that_changes_nothing_also_if_it_counts_only_changed_rows() throws SQLException {
+        try (Connection connection = DriverManager.getConnection(mariaUrl() + "&useAffectedRows=true")) {
+            for (int i = 0; i < 2; i++) {
+                assertThat(ADD.claim(connection, 5).isAccepted()).isTrue();
+            }
+            assertThat(ADD.claim(connection, 4).isAccepted()).isFalse();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "int, 2147483647",
+        "int unsigned, 4294967295",
+        "mediumint, 8388607",
+        "double, 9007199254740992",
+        "decimal(12), 999999999999",
+        "varchar(10), 9999999999"
+    })
+    void mariadb_without_strict_mode_gets_no_token_that_its_column_would_lose(String type, long greatest)
+            throws SQLException {
+        jdbc(Server.MARIADB).execute("ALTER TABLE accounts MODIFY last_fencing_token " + type);
+        try (Connection connection = DriverManager.getConnection(mariaUrl() + "&sessionVariables=sql_mode=''")) {
+            ADD.execute(connection, greatest).orElseThrow();
+
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> ADD.execute(connection, greatest + 1))
+                    .withMessageContaining("change it to bigint");
+            assertThat(ADD.execute(connection, greatest - 1).isAccepted()).isFalse();
+            assertThat(Debits.readBalance(connection)).isEqualTo(71);
+        }
+    }
+
+    @Test
+    void a_fenced_transaction_on_mariadb_names_the_right_guard() throws SQLException {
+        try (Connection connection = pool(Server.MARIADB).getConnection()) {
+            assertThatIllegalArgumentException()
+                    .isThrownBy(
+                            () -> PostgresFence.runInTransaction(connection, NAME, FencingHold.unchecked(5), it -> {}))
+                    .withMessageContaining("use FencedUpdate");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void the_steps_for_a_new_cluster_reset_a_column_that_has_the_trigger(Server server) throws IOException {
+        String manual = Files.readString(Path.of("../docs/developers/guards.md"));
+        List<String> setups = Pattern.compile("(?s)```sql\n(.*?)```")
+                .matcher(manual.substring(manual.indexOf("## A column for the token")))
+                .results()
+                .map(it -> it.group(1).replace("tickets", "accounts"))
+                .toList();
+        String setup = setups.get(server == Server.POSTGRESQL ? 0 : 1);
+        String trigger = setup.substring(setup.indexOf('\n'));
+        jdbc(server).execute(trigger);
+        add(server, FencingHold.unchecked(500)).orElseThrow();
+        jdbc(server).execute("UPDATE accounts SET last_fencing_token = NULL");
+        assertThat(add(server, FencingHold.unchecked(5)).isAccepted()).isFalse();
+
+        jdbc(server).execute("DROP TRIGGER accounts_token" + (server == Server.POSTGRESQL ? " ON accounts" : ""));
+        jdbc(server).execute("UPDATE accounts SET last_fencing_token = NULL");
+        jdbc(server).execute(trigger);
+
+        assertThat(add(server, FencingHold.unchecked(5)).isAccepted()).isTrue();
+    }
+}
