@@ -73,6 +73,21 @@ class AccessIT {
         assertThat(again.err()).contains("n1.pem exists, so nothing was made");
     }
 
+    @Test
+    void a_client_gets_new_files_after_its_certificate_and_key_were_deleted() throws Exception {
+        Path certs = folder.resolve("again");
+        String[] command = {"certs", "n1", "--client", "shop", "--dir", certs.toString()};
+        assertThat(CommandLineRun.of(command).code()).isZero();
+        byte[] forBrowsers = Files.readAllBytes(certs.resolve("shop.p12"));
+        for (String file : List.of("n1.pem", "n1.key", "shop.pem", "shop.key")) {
+            Files.delete(certs.resolve(file));
+        }
+
+        assertThat(CommandLineRun.of(command).code()).isZero();
+
+        assertThat(Files.readAllBytes(certs.resolve("shop.p12"))).isNotEqualTo(forBrowsers);
+    }
+
     /** A node refuses this file, and its error recommends this command. */
     @Test
     void certificates_are_made_for_a_file_with_an_open_raft_port() throws Exception {

@@ -185,6 +185,7 @@ public final class ClusterAdmin {
                         ListLimitsResponse::getHeader)
                 .getLimitsList()
                 .stream()
+                .filter(it -> it.getName() != Limit.Name.UNRECOGNIZED) // a limit of a later version
                 .map(ClusterAdmin::limit)
                 .toList();
     }

@@ -3,6 +3,7 @@ package io.holdfast.core;
 import io.holdfast.core.Requests.CommandContext;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FinishedRequest;
 import io.holdfast.core.model.HoldTerms;
@@ -40,9 +41,11 @@ final class Acquires {
 
     Outcome acquire(Command.Acquire acquire, CommandContext context) {
         if (context.hold() != null && RequestHistory.contains(context.hold().requests, acquire.request())) {
+            leases.requireTtl(context.hold().lease, acquire.ttlNanos());
             return granted(context.hold());
         }
         if (context.waiter() != null && RequestHistory.contains(context.waiter().requests, acquire.request())) {
+            leases.requireTtl(context.waiter().lease, acquire.ttlNanos());
             return queued(context.waiter());
         }
         Optional<Outcome> refusal = history.refusalToRemember(acquire.request(), context.session())
@@ -140,8 +143,10 @@ final class Acquires {
         if (!hold.terms.mode().equals(acquire.terms().mode())) {
             return otherMode(acquire, context);
         }
-        if (state.featureLevel() >= FeatureLevel.CLOSED_GATES) {
-            // The client can count on the TTL that it has asked for, and its retries are compared with it.
+        // The client can count on the TTL that it has asked for. With the usual one, it has probably named none.
+        if (state.featureLevel() >= FeatureLevel.LONGER_TTL_STAYS && acquire.ttlNanos() == Bounds.USUAL_TTL_NANOS) {
+            leases.requireTtl(hold.lease, acquire.ttlNanos());
+        } else if (state.featureLevel() >= FeatureLevel.CLOSED_GATES) {
             leases.setTtl(hold.lease, acquire.ttlNanos());
         }
         grants.setRequests(hold, List.of(acquire.request()));

@@ -5,6 +5,7 @@ import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
+import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.HeapSizes;
 import io.holdfast.core.model.LeaseOwner;
@@ -165,6 +166,15 @@ final class LeaseTable {
     }
 
     /** Changes the TTL that the next renewal uses. */
+    /** The client of a repeated acquire counts on its TTL, which a renewal can have shortened meanwhile. */
+    void requireTtl(LeaseState lease, long ttlNanos) {
+        if (state.featureLevel() >= FeatureLevel.LONGER_TTL_STAYS
+                && !(lease instanceof LeaseState.OfSession)
+                && lease.ttlNanos() < ttlNanos) {
+            setTtl(lease, ttlNanos);
+        }
+    }
+
     void setTtl(LeaseState lease, long ttlNanos) {
         lease.setTtlNanos(ttlNanos);
         state.markDirty(lease);

@@ -45,10 +45,12 @@ final class MultiLocks {
     Outcome acquire(Command.AcquireAll all, LeaseState.@Nullable OfSession session) {
         HoldSet grantedSet = grantedBy(all);
         if (grantedSet != null) {
+            leases.requireTtl(grantedSet.holds.get(0).lease, all.ttlNanos());
             return granted(grantedSet);
         }
         QueuedWaiter queuedWaiter = waitingFor(all);
         if (queuedWaiter != null) {
+            leases.requireTtl(queuedWaiter.lease, all.ttlNanos());
             return queued(queuedWaiter);
         }
         Optional<Outcome> refusal = history.refusalToRemember(all.request(), session);

@@ -113,7 +113,7 @@ final class RequestHistory {
         return false;
     }
 
-    private static boolean asksFor(Command.Once command, HoldMode mode, LeaseState lease) {
+    private boolean asksFor(Command.Once command, HoldMode mode, LeaseState lease) {
         return switch (command) {
             case Command.Acquire it -> it.terms().mode().equals(mode) && hasTtl(lease, it.ttlNanos());
             case Command.Convert it -> it.mode().equals(mode);
@@ -121,7 +121,7 @@ final class RequestHistory {
         };
     }
 
-    private static boolean asksFor(Command.Once command, QueuedWaiter waiter) {
+    private boolean asksFor(Command.Once command, QueuedWaiter waiter) {
         return switch (command) {
             case Command.Acquire it ->
                 waiter.matches(List.of(new RequestedLock(it.name(), it.terms())))
@@ -131,9 +131,11 @@ final class RequestHistory {
         };
     }
 
-    /** The requests of a session have no TTL of their own. */
-    private static boolean hasTtl(LeaseState lease, long ttlNanos) {
-        return lease instanceof LeaseState.OfSession || lease.ttlNanos() == ttlNanos;
+    /** The requests of a session have no TTL of their own. Only feature level 9 compares the TTL of other requests. */
+    private boolean hasTtl(LeaseState lease, long ttlNanos) {
+        return state.featureLevel() >= FeatureLevel.LONGER_TTL_STAYS
+                || lease instanceof LeaseState.OfSession
+                || lease.ttlNanos() == ttlNanos;
     }
 
     /** Remembers an answer without a token, and returns the outcome that goes with it. */

@@ -326,13 +326,38 @@ final class State {
         }
         int before = featureLevel;
         featureLevel = Math.max(featureLevel, level);
+        boolean closesGates = before < FeatureLevel.CLOSED_GATES && featureLevel >= FeatureLevel.CLOSED_GATES;
+        // A new cluster leaves level 1 as soon as it has a leader.
+        boolean keepsRoom = closesGates && before > 1 && featureLevel >= FeatureLevel.NO_LIMITS_FROM_UPGRADE;
+        if (keepsRoom) {
+            keepRoom();
+        }
         if (featureLevel > before) {
             keyspaces.values().forEach(keyspace -> keyspace.onLevelRaised(before, level));
         }
-        if (before < FeatureLevel.CLOSED_GATES && featureLevel >= FeatureLevel.CLOSED_GATES) {
+        if (closesGates && !keepsRoom) {
             startShares();
         }
         return featureLevel;
+    }
+
+    /** Switches the shares off, and raises the limits that operators have set by the data that now counts for them. */
+    private void keepRoom() {
+        setLimit(Limit.STORE_PERCENT_FOR_DATA, 100);
+        setLimit(Limit.STORE_PERCENT_PER_PRINCIPAL, 100);
+        long added = keyspaces.values().stream()
+                .mapToLong(HostedKeyspace::futureLocks)
+                .sum();
+        for (Limit limit : List.of(
+                Limit.LEASES,
+                Limit.LOCKS,
+                Limit.LOCKS_PER_NAMESPACE,
+                Limit.LOCKS_PER_PRINCIPAL,
+                Limit.WAITERS_PER_LOCK)) {
+            if (setLimits.getOrDefault(limit, 0) > 0) {
+                setLimit(limit, (int) Math.min(limit.highest(), limits.most(limit) + added));
+            }
+        }
     }
 
     /**

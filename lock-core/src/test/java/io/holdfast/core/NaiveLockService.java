@@ -6,6 +6,7 @@ import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.EndReason;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.FencingToken;
@@ -197,14 +198,15 @@ final class NaiveLockService extends NaiveTransfers {
         });
     }
 
-    /** A copy of an acquire differs from its claim after some permits were released, or a renewal changed the TTL. */
+    /** A copy of an acquire differs from its claim after some permits were released. */
     private boolean differsFromItsClaim(Command.Once command) {
         for (LockName name : command.names()) {
             NaiveClaim mine = claim(name, command.owner());
             if (mine == null) {
                 continue;
             }
-            boolean hasTtl = command.owner() instanceof LeaseOwner.OneShot;
+            boolean hasTtl =
+                    command.owner() instanceof LeaseOwner.OneShot && featureLevel < FeatureLevel.LONGER_TTL_STAYS;
             if (command instanceof Command.Acquire it && mine.answers(it.request())) {
                 return !mine.terms.mode().equals(it.terms().mode()) || (hasTtl && mine.lease.ttl != it.ttlNanos());
             }
@@ -224,9 +226,16 @@ final class NaiveLockService extends NaiveTransfers {
         return false;
     }
 
+    private void lengthenTtl(NaiveClaim mine, long ttlNanos) {
+        if (featureLevel >= FeatureLevel.LONGER_TTL_STAYS && mine.owner() instanceof LeaseOwner.OneShot) {
+            mine.lease.ttl = Math.max(mine.lease.ttl, ttlNanos);
+        }
+    }
+
     private Outcome acquire(Command.Acquire it) {
         NaiveClaim mine = claim(it.name(), it.owner());
         if (mine != null && mine.answers(it.request())) {
+            lengthenTtl(mine, it.ttlNanos());
             renewLease(mine.lease);
             return stands(mine);
         }
@@ -307,7 +316,9 @@ final class NaiveLockService extends NaiveTransfers {
             return new Outcome.OtherMode(holder(it.name()));
         }
         mine.requests.add(it.request());
-        if (featureLevel >= FeatureLevel.CLOSED_GATES) {
+        if (featureLevel >= FeatureLevel.LONGER_TTL_STAYS && it.ttlNanos() == Bounds.USUAL_TTL_NANOS) {
+            lengthenTtl(mine, it.ttlNanos());
+        } else if (featureLevel >= FeatureLevel.CLOSED_GATES) {
             mine.lease.ttl = it.ttlNanos();
         }
         renewLease(mine.lease);
@@ -483,6 +494,7 @@ final class NaiveLockService extends NaiveTransfers {
         for (RequestedLock requestedLock : it.locks()) {
             NaiveClaim mine = claim(requestedLock.name(), it.owner());
             if (mine != null && mine.lockSet != null && mine.lockSet.answers(it.request())) {
+                lengthenTtl(mine, it.ttlNanos());
                 renewLease(mine.lease);
                 return stands(mine.lockSet);
             }

@@ -124,13 +124,45 @@ class RetryMemoryTest {
         for (int id : List.of(1, 2)) {
             String name = id == 1 ? "free" : "busy";
             assertThat(store.run(acquire(id, name, HoldMode.EXCLUSIVE, TTL))).isEqualTo(OTHER);
-            assertThat(store.run(acquire(id, name, HoldMode.SHARED, TTL.plusSeconds(1))))
-                    .isEqualTo(OTHER);
             assertThat(store.run(acquireAll(id, name, "more"))).isEqualTo(OTHER);
             assertThat(store.run(release(id, name, 0))).isEqualTo(OTHER);
             assertThat(store.run(acquire(id, name, HoldMode.SHARED, TTL)))
                     .isInstanceOf(id == 1 ? Outcome.Granted.class : Outcome.Queued.class);
         }
+    }
+
+    private Duration ttlOf(String name) {
+        return Duration.ofNanos(
+                store.lock(name).orElseThrow().holders().getFirst().ttlNanos());
+    }
+
+    @Test
+    void a_copy_of_an_acquire_is_granted_for_at_least_its_ttl_after_a_renewal_with_another_one() {
+        Command acquire = acquire(1, "job", HoldMode.EXCLUSIVE, TTL);
+        store.run(acquire);
+
+        store.renew("job", "A", TTL.multipliedBy(2));
+        assertThat(store.run(acquire)).isInstanceOf(Outcome.Granted.class);
+        assertThat(ttlOf("job")).isEqualTo(TTL.multipliedBy(2));
+
+        store.renew("job", "A", ofSeconds(1));
+        assertThat(store.run(acquire)).isInstanceOf(Outcome.Granted.class);
+        store = store.restored();
+        assertThat(ttlOf("job")).isEqualTo(TTL);
+    }
+
+    @Test
+    void the_first_acquire_after_a_hand_off_sets_the_ttl_but_the_usual_ttl_does_not_shorten_it() {
+        LeaseOwner giver = new LeaseOwner.OneShot("B");
+        int id = 0;
+        for (int seconds : List.of(10, 11)) {
+            LockName name = new LockName("job/" + seconds);
+            store.tries(name.value(), "B", TTL);
+            store.run(new Command.HandOff(giver, name, undated(++id), Optional.empty(), OWNER, TTL.toNanos(), ""));
+            store.run(acquire(++id, name.value(), HoldMode.EXCLUSIVE, ofSeconds(seconds)));
+        }
+
+        assertThat(List.of(ttlOf("job/10"), ttlOf("job/11"))).containsExactly(TTL, ofSeconds(11));
     }
 
     @Test

@@ -142,6 +142,7 @@ class BankIT {
                         tested.stream().map(it -> it.server().title).distinct().collect(Collectors.joining(", ")),
                         tested.getFirst().keepsLock() ? "the release waits" : "a warning")));
 
-        assertThat(Files.readString(GuardServers.MANUAL.resolveSibling("guard-libraries.md"))).contains(table + "\n");
+        assertThat(Files.readString(GuardServers.MANUAL.resolveSibling("guard-libraries.md")))
+                .contains(table + "\n");
     }
 }

@@ -26,8 +26,16 @@ final class BrowserCertificate {
 
     private BrowserCertificate() {}
 
-    /** Makes {@code NAME.p12} from the files {@code NAME.pem} and {@code NAME.key} of {@link CertificateFiles}. */
+    /**
+     * Makes {@code NAME.p12} from the files {@code NAME.pem} and {@code NAME.key} of {@link CertificateFiles}. Replaces
+     * an earlier result of this method, and leaves any other file with this name as it is.
+     */
     static void make(Path folder, String name) throws IOException {
+        Path file = folder.resolve(name + ENDING);
+        if (Files.exists(file) && !isOwn(file, name)) {
+            return;
+        }
+        Files.deleteIfExists(file);
         String key = Files.readString(folder.resolve(name + ".key"), ISO_8859_1).replaceAll("-----[A-Z ]+-----", "");
         try {
             Certificate[] chain = chain(folder, name);
@@ -40,10 +48,18 @@ final class BrowserCertificate {
                                     Base64.getMimeDecoder().decode(key))),
                     PASSWORD.toCharArray(),
                     chain);
-            SecretFiles.create(folder.resolve(name + ENDING));
-            write(store, folder.resolve(name + ENDING));
+            SecretFiles.create(file);
+            write(store, file);
         } catch (GeneralSecurityException e) {
             throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private static boolean isOwn(Path file, String name) {
+        try {
+            return KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray()).isKeyEntry(name);
+        } catch (IOException | GeneralSecurityException e) {
+            return false;
         }
     }
 

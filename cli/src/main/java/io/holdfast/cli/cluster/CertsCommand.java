@@ -132,7 +132,7 @@ public final class CertsCommand implements Callable<ExitCode> {
                                 + "' cannot be the name of a certificate: use letters, digits, dots and hyphens, each"
                                 + " name once, and not 'ca'");
             }
-            for (Path file : List.of(file(name, ".pem"), file(name, ".key"), file(name, BrowserCertificate.ENDING))) {
+            for (Path file : List.of(file(name, ".pem"), file(name, ".key"))) {
                 if (Files.exists(file)) {
                     throw CommandFailure.usage(
                             "dir",

@@ -70,6 +70,7 @@ final class ClusterDoctor {
         slowNodes(status).ifPresent(findings::add);
         tokens(status).ifPresent(findings::add);
         AccessCheck.check(client, status, options).ifPresent(findings::add);
+        SharesCheck.check(client, status, options).ifPresent(findings::add);
         return findings;
     }
 

@@ -12,7 +12,7 @@ import java.util.Optional;
 /**
  * Says what changes for a cluster and its data when it reaches the feature level of this version.
  *
- * <p>The nodes can have an older version, so this class computes the first limits itself, by the rules of the leader.
+ * <p>The nodes can have an older version, so this class computes the first limit itself, by the rules of the leader.
  */
 final class UpgradeCheck {
     /** The highest feature level of this version. */
@@ -24,8 +24,6 @@ final class UpgradeCheck {
     private static final int ZOOKEEPER_LEVEL = 8;
     private static final int SHARES_LEVEL = 9;
     private static final int USUAL_STORE_MIB = 160;
-    private static final int PERCENT_FOR_DATA = 75;
-    private static final int PERCENT_PER_PRINCIPAL = 50;
 
     private UpgradeCheck() {}
 
@@ -54,16 +52,18 @@ final class UpgradeCheck {
         if (level >= SHARES_LEVEL) {
             return new Finding("upgrade", Finding.State.NOTE, messages, List.of());
         }
-        store.ifPresentOrElse(
-                it -> addLimits(level, it, messages),
-                () -> messages.add("limits for the memory of the store then begin above its use, which is not known:"
-                        + " repeat this check with the permission read, while a node of this version leads"));
+        if (level < STORE_LIMIT_LEVEL) {
+            messages.add(store.map(UpgradeCheck::firstStoreLimit)
+                    .orElse("the limit store-mib then begins above the use of the store, which is not known:"
+                            + " repeat this check with the permission read, while a node of this version leads"));
+        }
         if (level >= PRINCIPALS_LEVEL) {
             messages.add(
                     "with permissions, a session is then renewed only by a principal that may acquire all its locks");
         }
         if (level >= ETCD_LEVEL) {
-            messages.add("each etcd key with a lease then is a lock, and needs about 500 bytes and its value more");
+            messages.add(
+                    "each etcd key with a lease then is a lock, and needs about 500 bytes and its value more; the limits of locks rise by the existing keys");
         }
         if (level >= ZOOKEEPER_LEVEL) {
             messages.add("a ZooKeeper lock node with an unknown name is then refused while another protocol is ahead");
@@ -76,18 +76,10 @@ final class UpgradeCheck {
                 List.of("read the upgrade steps from level " + level + " on in docs/compatibility.md"));
     }
 
-    private static void addLimits(int level, LimitInfo store, List<String> messages) {
+    private static String firstStoreLimit(LimitInfo store) {
         int usedMib = store.used().orElse(0);
-        int limitMib = store.most();
-        if (level < STORE_LIMIT_LEVEL) {
-            limitMib = Math.max(USUAL_STORE_MIB, usedMib + Math.ceilDiv(usedMib, 4));
-            messages.add("the limit store-mib then begins at " + limitMib + ", or higher if all heaps carry more");
-        }
-        int used = Math.ceilDiv(100 * usedMib, Math.max(1, limitMib));
-        int least = Math.min(100, used + Math.ceilDiv(Math.clamp(100L - used, 0, used), 2));
-        messages.add("the store uses " + usedMib + " of " + limitMib + " MiB; data that is no lock is then refused at"
-                + " about " + Math.max(least, PERCENT_FOR_DATA)
-                + " % (store-percent-for-data), and one principal at"
-                + " about " + Math.max(least, PERCENT_PER_PRINCIPAL) + " % (store-percent-per-principal)");
+        int limitMib = Math.max(USUAL_STORE_MIB, usedMib + Math.ceilDiv(usedMib, 4));
+        return "the store uses " + usedMib + " MiB; the limit store-mib then begins at " + limitMib
+                + ", or higher if all heaps carry more";
     }
 }

@@ -31,16 +31,14 @@ class UpgradeCheckTest {
     void a_small_store_gets_the_usual_limits() {
         assertThat(changes(4, 1))
                 .contains("store-mib then begins at " + Limit.STORE_MIB.usual() + ",")
-                .contains(Limit.STORE_PERCENT_FOR_DATA.usual() + " % (store-percent-for-data)")
-                .contains(Limit.STORE_PERCENT_PER_PRINCIPAL.usual() + " % (store-percent-per-principal)")
                 .doesNotContain("etcd", "ZooKeeper");
     }
 
     @Test
     void the_limits_of_a_large_store_begin_above_its_use() {
-        assertThat(changes(4, 174)).contains("begins at 218,", "90 % (store-percent-for-data)");
+        assertThat(changes(4, 174)).contains("uses 174 MiB", "begins at 218,");
         assertThat(changes(8, 80))
-                .contains("uses 80 of 160 MiB", "75 % (store-percent-per-principal)", "etcd", "ZooKeeper")
+                .contains("etcd", "limits of locks rise", "ZooKeeper")
                 .doesNotContain("begins at");
     }
 

@@ -101,9 +101,8 @@ class UpgradeIT {
                     .getLimitsList()
                     .stream()
                     .collect(Collectors.toMap(Limit::getName, Limit::getMost));
-            assertThat(announced)
-                    .contains("then begins at " + limits.get(Limit.Name.STORE_MIB) + ",")
-                    .contains(limits.get(Limit.Name.STORE_PERCENT_FOR_DATA) + " % (store-percent-for-data)");
+            assertThat(announced).contains("then begins at " + limits.get(Limit.Name.STORE_MIB) + ",");
+            assertThat(limits).containsEntry(Limit.Name.STORE_PERCENT_FOR_DATA, 100);
         }
     }
 

@@ -147,6 +147,11 @@ public interface HostedKeyspace {
      */
     default void onLevelRaised(int from, int to) {}
 
+    /** {@return how many stored items are no locks yet, but become locks after an upgrade} */
+    default int futureLocks() {
+        return 0;
+    }
+
     /**
      * Lets this keyspace request a lock for data from before an upgrade, which the lock table does not know yet. Called
      * before a client outside this keyspace acquires or looks at the lock, also during a command of another keyspace,

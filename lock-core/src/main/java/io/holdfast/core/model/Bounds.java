@@ -19,6 +19,9 @@ public final class Bounds {
     /** Minimum TTL: 100 ms, in ns. */
     public static final long MIN_TTL_NANOS = 100_000_000L;
 
+    /** The TTL that the HTTP port and the clients use if a program names none: 10 s, in ns. */
+    public static final long USUAL_TTL_NANOS = 10_000_000_000L;
+
     /** Maximum TTL: 400 days, in ns. */
     public static final long MAX_TTL_NANOS = 400L * 24 * 3_600 * 1_000_000_000L;
 

@@ -58,5 +58,23 @@ public final class FeatureLevel {
     /** The waiters in a backup of this feature level or a higher one leave their queues after a restore. */
     public static final int NO_WAITERS_FROM_BACKUP = 10;
 
+    /**
+     * A cluster that reaches this feature level from one below {@link #CLOSED_GATES} starts no share, and raises its
+     * limits of locks by the etcd keys that become locks.
+     */
+    public static final int NO_LIMITS_FROM_UPGRADE = 10;
+
+    /**
+     * From this feature level on, the copy of an acquire can have another TTL than its lease, and the usual TTL does
+     * not shorten that of a hand-off.
+     */
+    public static final int LONGER_TTL_STAYS = 10;
+
+    /** From this feature level on, an unbound principal can put a key that ends with its lease below its prefix. */
+    public static final int ETCD_REGISTRY_PERMISSIONS = 10;
+
+    /** From this feature level on, ZooKeeper nodes with five more words in their names can wait behind a gate. */
+    public static final int MORE_ZOOKEEPER_WORDS = 10;
+
     private FeatureLevel() {}
 }

@@ -11,6 +11,7 @@ import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
+import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.Bounds.Violation;
 import io.holdfast.protocol.DurationText;
 import io.holdfast.server.error.ApiException;
@@ -42,7 +43,7 @@ import java.util.stream.Stream;
  * milliseconds, the fields of {@code terms} beside the name, and values of enums in lower case.
  */
 final class RequestForm {
-    private static final long DEFAULT_TTL_MILLIS = 10_000;
+    private static final long DEFAULT_TTL_MILLIS = Bounds.USUAL_TTL_NANOS / 1_000_000;
     private static final int MAX_SHOWN_CHARS = 64;
 
     /** For a number in quotes. The time to convert a number grows with the square of its length. */

@@ -153,6 +153,17 @@ class StoreSharesTest {
 
     @ParameterizedTest
     @EnumSource
+    void after_an_upgrade_from_level_8_to_the_newest_one_a_principal_can_still_fill_the_store(Port port) {
+        start(FeatureLevel.ZOOKEEPER);
+
+        run(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+
+        fillWithData(open(port, "shop"));
+        assertThat(percentUsed()).isGreaterThan(98);
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void the_names_of_deleted_keys_are_counted_until_the_next_snapshot(Port port) {
         start(FeatureLevel.NEWEST);
         Door door = open(port, NOBODY);

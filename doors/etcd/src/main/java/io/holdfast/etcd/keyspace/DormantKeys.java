@@ -39,6 +39,12 @@ final class DormantKeys {
         this.lockKeys = lockKeys;
     }
 
+    int count() {
+        return state.dormantLocks().stream()
+                .mapToInt(lock -> state.dormantKeys(lock).size())
+                .sum();
+    }
+
     /** Converts the keys whose locks other protocols use. From now on, {@link #beforeOtherProtocol} prevents that. */
     void onUpgrade() {
         for (String lock : List.copyOf(state.dormantLocks())) {

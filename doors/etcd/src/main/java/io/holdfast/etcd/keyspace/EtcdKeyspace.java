@@ -348,6 +348,11 @@ public final class EtcdKeyspace implements HostedKeyspace {
     }
 
     @Override
+    public int futureLocks() {
+        return dormantKeys.count();
+    }
+
+    @Override
     public void beforeOtherProtocol(LockName name) {
         dormantKeys.beforeOtherProtocol(name);
     }

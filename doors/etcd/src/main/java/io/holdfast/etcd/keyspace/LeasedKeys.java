@@ -178,6 +178,9 @@ final class LeasedKeys implements NewLockKeys {
     }
 
     private void requirePermission(NewKey created) {
+        if (!created.isTested && lockKeys.needsOnlyKeyPermission(request.sender())) {
+            return; // the entry of a registry, which was plain data before feature level 9
+        }
         if (created.role == Role.QUEUE_KEY
                 && !created.isTested
                 && !request.sender().canWrite(created.lock())) {

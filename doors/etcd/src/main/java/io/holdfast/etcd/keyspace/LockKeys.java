@@ -64,6 +64,11 @@ final class LockKeys {
         return locks.queues().ahead(name);
     }
 
+    /** {@return whether the permission for a key suffices for a plain put, also if the key ends with its lease} */
+    boolean needsOnlyKeyPermission(KeyPermissions sender) {
+        return locks.featureLevel() >= FeatureLevel.ETCD_REGISTRY_PERMISSIONS && !sender.areIdsBound();
+    }
+
     /** Refuses a new lock key if the store is at a limit. */
     void checkLimits(String key, Role role, KeyPermissions sender) {
         locks.queues()

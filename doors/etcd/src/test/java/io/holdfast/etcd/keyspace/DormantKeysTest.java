@@ -43,6 +43,18 @@ class DormantKeysTest {
     }
 
     @Test
+    void the_upgrade_raises_a_limit_of_locks_by_the_keys_that_become_locks() {
+        store.apply(new Command.SetLimit(Limit.LOCKS_PER_NAMESPACE, 2, store.request()));
+        IntStream.range(0, 3).forEach(i -> store.run(put("shop/carts/" + i, "", 10)));
+
+        store.apply(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        store.restart();
+
+        assertThat(store.table.limit(Limit.LOCKS_PER_NAMESPACE).most()).isEqualTo(5);
+        assertThat(store.table.limit(Limit.LOCKS).most()).isEqualTo(Limit.LOCKS.usual());
+    }
+
+    @Test
     void a_key_gets_its_lock_before_another_protocol_does() {
         store.run(put("leader", "pg1", 10));
         store.run(put("job/b", "", 11));

@@ -293,8 +293,21 @@ class LeasedKeysTest {
     // ---- permissions
 
     @Test
-    void a_key_that_ends_with_its_lease_needs_the_permission_for_its_lock() {
+    void an_unbound_principal_registers_below_its_prefix_but_cannot_run_the_lock_recipe_there() {
         Sender shop = sender("shop", "job/");
+        store.run(grantCommand(13, 60).setSender(shop));
+
+        assertThat(store.run(createIfMissing("job/d", 13).setSender(shop)).getError())
+                .isEqualTo(EtcdError.DENIED.text());
+        assertThat(store.run(put("job/d", "", 13).setSender(shop)).getError()).isEmpty();
+        assertThat(holder().owner()).hasToString("etcd:d");
+        assertThat(store.run(delete("job/d").setSender(shop)).getError()).isEmpty();
+        assertThat(store.run(put("mail/d", "", 13).setSender(shop)).getError()).isEqualTo(EtcdError.DENIED.text());
+    }
+
+    @Test
+    void with_bound_ids_a_key_that_ends_with_its_lease_needs_the_permission_for_its_lock() {
+        Sender shop = sender("shop", "job/").toBuilder().setAreIdsBound(true).build();
         store.run(grantCommand(13, 60).setSender(shop));
 
         assertThat(store.run(put("job/d", "", 13).setSender(shop)).getError()).contains("permission acquire=job");

@@ -55,6 +55,9 @@ final class LockNodeNames {
             "n",
             "x");
 
+    /** Further such words, from {@link io.holdfast.core.model.FeatureLevel#MORE_ZOOKEEPER_WORDS} on. */
+    private static final List<String> MORE_WORDS = List.of("child", "mutex", "p", "proc", "request");
+
     private LockNodeNames() {}
 
     /** {@return the path of a sequential node} */
@@ -111,10 +114,13 @@ final class LockNodeNames {
      * Empty for an unknown name: a gate that keeps an unknown word can have the client's id, and one without it can be
      * filtered out.
      */
-    static Optional<String> respectedGatePrefix(String prefix) {
+    static Optional<String> respectedGatePrefix(String prefix, boolean hasMoreWords) {
         String name = ZnodePaths.nameOf(prefix);
-        String word = SEPARATOR.matcher(MARKED_ID.matcher(name).replaceAll("")).replaceAll("");
-        if (!WORDS.contains(word.toLowerCase(Locale.ROOT))) {
+        String word = SEPARATOR
+                .matcher(MARKED_ID.matcher(name).replaceAll(""))
+                .replaceAll("")
+                .toLowerCase(Locale.ROOT);
+        if (!WORDS.contains(word) && !(hasMoreWords && MORE_WORDS.contains(word))) {
             return Optional.empty();
         }
         String gate = ZnodePaths.nameOf(gatePrefix(prefix)).replace(PLAIN_READER, PLAIN_WRITER);

@@ -54,6 +54,10 @@ final class TreeUpdate {
         return locks.featureLevel() >= FeatureLevel.CLOSED_GATES;
     }
 
+    boolean hasMoreWords() {
+        return locks.featureLevel() >= FeatureLevel.MORE_ZOOKEEPER_WORDS;
+    }
+
     /** {@return by how much the tree can still grow} */
     long freeBytes() {
         return locks.freeBytes();

@@ -373,7 +373,7 @@ final class TreeWrites {
 
     private String gatePrefix(String prefix) {
         return update.hasClosedGates()
-                ? LockNodeNames.respectedGatePrefix(prefix)
+                ? LockNodeNames.respectedGatePrefix(prefix, update.hasMoreWords())
                         .orElseThrow(() -> new KeeperFailure(KeeperError.BAD_ARGUMENTS))
                 : LockNodeNames.gatePrefix(prefix);
     }

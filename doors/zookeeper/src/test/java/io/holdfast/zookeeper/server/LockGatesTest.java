@@ -77,6 +77,11 @@ class LockGatesTest {
         "guid-n_, guid-n_",
         "read-, write-",
         "Lock_, Lock_",
+        "p_, p_",
+        "child-, child-",
+        "proc-, proc-",
+        "request-, request-",
+        "mutex-, mutex-",
         "'', ''"
     })
     void a_gate_stands_before_a_node_until_the_other_client_has_released(String prefix, String gatePrefix) {
