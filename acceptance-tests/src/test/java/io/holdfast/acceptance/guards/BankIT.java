@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.acceptance.guards.Bank.Request;
 import io.holdfast.acceptance.guards.Combination.Language;
 import io.holdfast.acceptance.guards.GuardDriver.Run;
-import io.holdfast.jepsen.support.Rounds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +40,8 @@ class BankIT {
     /** Fewer than the connections of a pool, because a transaction can wait for a lock. */
     private static final int WORKERS = 4;
 
+    private static final int ROUNDS =
+            Integer.getInteger("holdfast.rounds", Boolean.getBoolean("holdfast.nightly") ? 5 : 1);
     private static final int REQUESTS_OF_A_WORKER = 10;
 
     private static GuardServers servers;
@@ -77,7 +78,7 @@ class BankIT {
                 List.of(steady.start(bank.guard, loadLibrary), freezing.start(bank.guard, loadLibrary))
                         .forEach(Run::succeeds);
             }
-            for (int round = 0; round < Rounds.orElse(1); round++) {
+            for (int round = 0; round < ROUNDS; round++) {
                 runRound(round, banks, steady, freezing, threads);
             }
         }
