@@ -50,8 +50,19 @@ class SlowNodesTest {
         assertThat(status.leader()).contains("n1");
     }
 
-    /** A call fails at once if its deadline is shorter than the time that its node needs. Others have no deadline. */
+    @Test
+    void a_backup_finds_a_node_although_all_are_slow() throws Exception {
+        ClusterSurvey survey = survey(Duration.ofSeconds(45), Map.of("n1:1", SLOW, "n2:1", SLOW, "n3:1", SLOW));
+
+        assertThat(survey.endpointForBackup()).isIn("n2:1", "n3:1");
+    }
+
     private ClusterStatus status(Duration timeout, Map<String, Duration> needed) throws InterruptedException {
+        return survey(timeout, needed).withDigests();
+    }
+
+    /** A call fails at once if its deadline is shorter than the time that its node needs. Others have no deadline. */
+    private ClusterSurvey survey(Duration timeout, Map<String, Duration> needed) {
         Endpoints network = new Endpoints() {
             @Override
             public Channel to(String endpoint) {
@@ -73,7 +84,6 @@ class SlowNodesTest {
             @Override
             public void close() {}
         };
-        return new ClusterSurvey(new Router(List.of("n1:1", "n2:1", "n3:1"), network, clock, timeout), clock)
-                .withDigests();
+        return new ClusterSurvey(new Router(List.of("n1:1", "n2:1", "n3:1"), network, clock, timeout), clock);
     }
 }
