@@ -42,9 +42,14 @@ mkdir "$used/$epoch"
 sync "$used" "${used%/*}" /backups
 
 [ ! -e "$data/identity" ] || refuse "its volume contains data"
+# The restore needs an empty folder. Until it is complete, this file beside the folder keeps the node from starting.
+: >"$data.restoring"
+sync "${data%/*}"
 rm "$unfinished"
 holdfast restore "/backups/$file" --config "/etc/holdfast/config/$node.yaml" --force-new-epoch --epoch "$epoch" || {
   code=$?
   : >"$unfinished"
+  rm "$data.restoring"
   exit "$code"
 }
+rm "$data.restoring"

@@ -187,7 +187,7 @@ public final class BackupRestorer {
             return new Restored(manifest, id.index(), epoch.seconds(), id.value(), longHolds);
         } finally {
             if (!isDone) {
-                clear();
+                DataFolder.clear(config.data());
             }
         }
     }
@@ -244,14 +244,5 @@ public final class BackupRestorer {
                         manifest.createdAt().toString(),
                         manifest.facts().digest());
         return seed.getBytes(StandardCharsets.UTF_8);
-    }
-
-    /** Deletes everything that the restore has created. */
-    private void clear() throws IOException {
-        Optional<Path> next = DataFolder.otherFile(config.data(), DataFolder.HARMLESS);
-        while (next.isPresent()) {
-            Folders.delete(next.get());
-            next = DataFolder.otherFile(config.data(), DataFolder.HARMLESS);
-        }
     }
 }

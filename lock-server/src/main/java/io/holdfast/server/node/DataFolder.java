@@ -261,6 +261,13 @@ final class DataFolder implements AutoCloseable {
         }
     }
 
+    /** Deletes everything that a restore has created. */
+    static void clear(Path folder) throws IOException {
+        for (Optional<Path> next = otherFile(folder, HARMLESS); next.isPresent(); next = otherFile(folder, HARMLESS)) {
+            Folders.delete(next.get());
+        }
+    }
+
     /** {@return the first file in the folder except these} */
     static Optional<Path> otherFile(Path folder, Set<String> except) throws IOException {
         try (Stream<Path> files = Files.list(folder)) {

@@ -14,7 +14,7 @@ import java.util.Optional;
  * Replaces the data of a node in steps that can be interrupted at any moment.
  *
  * <p>Between the old and the new data, the folder looks like that of a new node, which could start a new cluster with
- * small fencing tokens (invariant I2). So a marker beside the folder names the old data meanwhile. A node with this
+ * small fencing tokens (invariant I2). So a marker beside the folder names the old data, if any. A node with this
  * marker and without an identity does not start.
  */
 final class Replacement {
@@ -43,13 +43,20 @@ final class Replacement {
             } catch (IOException e) {
                 throw DataFolder.refused(config, "is unchanged, because " + marker + " cannot be written: " + e);
             }
+            return DataFolder.moveAside(config, now);
         }
-        return DataFolder.moveAside(config, now);
+        Optional<Path> none = DataFolder.moveAside(config, now); // refuses the files of other programs
+        try {
+            Folders.write(marker, new byte[0]);
+        } catch (IOException e) {
+            return none; // a container may only be able to write into its volume, and there is no data to lose
+        }
+        return none;
     }
 
     /**
-     * Ends a replacement of this process, or of one that was killed. Puts the old data back unless the new data is
-     * complete. Does nothing if there is no marker.
+     * Ends a replacement of this process, or of one that was killed. Unless the new data is complete, deletes it
+     * and puts the old data back. Without old data, the marker stays. Does nothing if there is no marker.
      */
     void end() throws StartException {
         if (!Files.exists(marker)) {
@@ -57,10 +64,13 @@ final class Replacement {
         }
         try {
             Optional<Path> aside = oldData();
+            if (!DataFolder.hasIdentity(config) && DataFolder.isInUse(config)) {
+                throw new IOException("another process uses the folder");
+            }
+            if (!DataFolder.hasIdentity(config) && Files.size(marker) == 0 && Files.isDirectory(config.data())) {
+                DataFolder.clear(config.data());
+            }
             if (!DataFolder.hasIdentity(config) && aside.isPresent()) {
-                if (DataFolder.isInUse(config)) {
-                    throw new IOException("another process uses the folder");
-                }
                 Folders.delete(config.data());
                 Files.move(aside.get(), config.data(), StandardCopyOption.ATOMIC_MOVE);
                 Folders.force(marker.resolveSibling(""));
@@ -95,8 +105,9 @@ final class Replacement {
         if (Files.exists(marker)) {
             throw DataFolder.refused(
                     config,
-                    "has an unfinished restore: repeat 'holdfast restore --replace'. To start without data instead,"
-                            + " empty the folder and delete " + marker);
+                    "has an unfinished restore: repeat 'holdfast restore --replace'. If the other nodes run, you can"
+                            + " instead empty the folder and delete " + marker + ". Otherwise that would start a new"
+                            + " cluster, whose fencing tokens are lower than those before");
         }
     }
 }

@@ -106,6 +106,21 @@ class BackupRestorerTest {
     }
 
     @Test
+    void a_killed_restore_on_a_host_without_data_starts_no_cluster_and_can_be_repeated() throws Exception {
+        Path backup = backupOf("a.sst", "no snapshot");
+        assertThat(new Replacement(config).begin(Instant.now())).isEmpty();
+        Files.createDirectories(config.data().resolve("raft"));
+
+        assertThatExceptionOfType(UnusableBackupException.class)
+                .isThrownBy(() -> BackupRestorer.replace(backup, config, OptionalLong.empty(), aside -> {}));
+
+        assertThat(names()).containsExactly("lock");
+        assertThatExceptionOfType(StartException.class)
+                .isThrownBy(() -> DataFolder.open(config))
+                .withMessageContainingAll("unfinished restore", "tokens are lower");
+    }
+
+    @Test
     void a_link_is_not_replaced_by_a_folder_on_another_disk() throws Exception {
         Files.createSymbolicLink(config.data(), Files.createDirectory(root.resolve("disk")));
         DataFolder.open(config).close();
