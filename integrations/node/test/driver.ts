@@ -13,7 +13,12 @@ const blocks = new Map<string, () => Promise<unknown>>();
 
 function options(words: string[]): LockOptions {
   const entries = words.map((word) => word.split("=") as [string, string]);
-  const millis: Record<string, string> = { ttl: "ttlMs", wait: "waitMs", progress_within: "progressWithinMs" };
+  const millis: Record<string, string> = {
+    ttl: "ttlMs",
+    wait: "waitMs",
+    progress_within: "progressWithinMs",
+    max_hold: "maxHoldMs",
+  };
   return Object.fromEntries(
     entries.map(([key, value]) => (millis[key] ? [millis[key], Number(value) * 1000] : [key, JSON.parse(value)])),
   );

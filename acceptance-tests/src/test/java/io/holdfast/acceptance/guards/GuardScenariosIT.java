@@ -336,6 +336,13 @@ class GuardScenariosIT {
     }
 
     @Test
+    void the_forms_that_only_node_has_work_with_mariadb() throws Exception {
+        String tests = GuardDriver.INTEGRATIONS + "/node/target/tests/test/guards-mysql.js";
+
+        assertThat(servers.runWithServers("node", tests)).contains("fail 0").doesNotContain("pass 0");
+    }
+
+    @Test
     void the_forms_that_only_python_has_work_with_the_oldest_and_the_newest_libraries() throws Exception {
         for (String python : List.of("/usr/bin/python3", GuardDriver.PYTHON)) {
             assertThat(servers.runWithServers(python, GuardDriver.INTEGRATIONS + "/python/tests/guards.py"))
