@@ -107,7 +107,6 @@ class BackupRestorerTest {
 
     @Test
     void a_killed_restore_on_a_host_without_data_starts_no_cluster_and_can_be_repeated() throws Exception {
-        Path backup = backupOf("a.sst", "no snapshot");
         assertThat(new Replacement(config).begin(Instant.now())).isEmpty();
         Files.createDirectories(config.data().resolve("raft"));
 
