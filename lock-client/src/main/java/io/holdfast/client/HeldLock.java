@@ -103,7 +103,7 @@ public final class HeldLock implements AutoCloseable, FencingHold {
     @Override
     public void check() {
         keepAlive.loss().ifPresent(lost -> {
-            throw lost;
+            throw new HoldfastException.LeaseLost(lost);
         });
         if (!isHeld()) {
             throw lost(Loss.NOT_RENEWED, "it was closed, its deadline has passed, or this machine was suspended");
@@ -185,7 +185,7 @@ public final class HeldLock implements AutoCloseable, FencingHold {
             LOG.warn("{}", lost.get().getMessage()); // an earlier loss was logged when it happened
         }
         if (lost.isPresent() && throwsLoss) {
-            throw lost.get();
+            throw new HoldfastException.LeaseLost(lost.get());
         }
     }
 

@@ -83,6 +83,14 @@ public abstract sealed class HoldfastException extends RuntimeException {
             this.reason = reason;
         }
 
+        /** Creates a copy to throw, because try-with-resources fails if its block and close throw the same object. */
+        LeaseLost(LeaseLost original) {
+            super(String.valueOf(original.getMessage()));
+            this.name = original.name;
+            this.token = original.token;
+            this.reason = original.reason;
+        }
+
         /** {@return the name of the lock, or of the first of several} */
         public String name() {
             return name;

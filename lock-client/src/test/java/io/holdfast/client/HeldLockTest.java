@@ -11,6 +11,7 @@ import io.holdfast.v1.NotHeld;
 import io.holdfast.v1.ReleaseResponse;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -95,6 +96,18 @@ class HeldLockTest {
                 .isInstanceOfSatisfying(
                         HoldfastException.LeaseLost.class,
                         it -> assertThat(it.reason()).isEqualTo(Loss.NOT_HELD));
+    }
+
+    @Test
+    void a_block_whose_check_finds_the_loss_ends_with_that_loss() {
+        assertThatThrownBy(() -> {
+                    try (HeldLock lock = client.locks().hold(A)) {
+                        client.release("a", lock.grants().get(0).owner(), OptionalLong.of(lock.token()));
+                        lock.check();
+                    }
+                })
+                .isInstanceOf(HoldfastException.LeaseLost.class)
+                .hasMessageContaining("this client has released it");
     }
 
     @Test
