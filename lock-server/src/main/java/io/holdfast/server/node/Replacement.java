@@ -55,8 +55,8 @@ final class Replacement {
     }
 
     /**
-     * Ends a replacement of this process, or of one that was killed. Unless the new data is complete, deletes it
-     * and puts the old data back. Without old data, the marker stays. Does nothing if there is no marker.
+     * Ends a replacement of this process, or of one that was killed. Unless the new data is complete, deletes it and
+     * puts the old data back. Without old data, the marker stays. Does nothing if there is no marker.
      */
     void end() throws StartException {
         if (!Files.exists(marker)) {

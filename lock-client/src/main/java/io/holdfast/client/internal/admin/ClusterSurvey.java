@@ -155,13 +155,16 @@ public final class ClusterSurvey {
     private String search(String failure, Function<ClusterStatus, Optional<ClusterStatus.Node>> choice)
             throws InterruptedException {
         long end = clock.nanoTime() + router.timeout().toNanos();
-        for (long slowNanos = 2 * MIN_SLOW_NANOS; ; slowNanos = Math.min(2 * slowNanos, router.timeout().toNanos())) {
+        for (long slowNanos = 2 * MIN_SLOW_NANOS;
+                ;
+                slowNanos = Math.min(2 * slowNanos, router.timeout().toNanos())) {
             Map<String, Answer> answers = askAll(false);
             if (choice.apply(status(answers)).isEmpty() && end - clock.nanoTime() > 0) {
                 // The limit grows, so that a frozen node does not hide one that is starting.
                 Duration limit = Duration.ofNanos(Math.min(slowNanos, end - clock.nanoTime()));
-                answers.putAll(
-                        ask(endpoints(answers, Answer::isLate), it -> router.cluster().statusOf(it, false, limit)));
+                answers.putAll(ask(
+                        endpoints(answers, Answer::isLate),
+                        it -> router.cluster().statusOf(it, false, limit)));
             }
             ClusterStatus status = status(answers);
             Optional<ClusterStatus.Node> found = choice.apply(status);
