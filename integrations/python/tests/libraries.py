@@ -20,9 +20,9 @@ def place(url):
 class DbApi:
     is_async = False
 
-    def __init__(self, module, url):
+    def __init__(self, module, url, **options):
         self.free = queue.LifoQueue()
-        self.connect = lambda: importlib.import_module(module).connect(**place(url))
+        self.connect = lambda: importlib.import_module(module).connect(**place(url), **options)
         for _ in range(POOL_SIZE):
             self.free.put(None)
 
@@ -183,7 +183,7 @@ class AsyncPsycopg(Asyncpg):
 LIBRARIES = {
     "asyncpg": Asyncpg,
     "django": Django,
-    "mysql-connector": lambda url: DbApi("mysql.connector", url),
+    "mysql-connector": lambda url: DbApi("mysql.connector", url, use_pure=True),  # its C library lacks the login
     "mysqlclient": lambda url: DbApi("MySQLdb", url),
     "psycopg": Psycopg,
     "psycopg-async": AsyncPsycopg,

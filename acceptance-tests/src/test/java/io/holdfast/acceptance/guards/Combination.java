@@ -44,9 +44,9 @@ record Combination(Language language, String library, String title, Server serve
         add(all, Language.JAVA, "jdbc", "JDBC", false, postgres, maria);
         add(all, Language.JAVA, "jpa", "JPA (Hibernate)", false, postgres, maria);
         add(all, Language.JAVA, "spring", "Spring's transactions", true, postgres, maria);
-        add(all, Language.PYTHON, "django", "Django", true, postgres, maria);
+        add(all, Language.PYTHON, "django", "Django", true, postgres);
         add(all, Language.PYTHON, "sqlalchemy", "SQLAlchemy", true, postgres, maria);
-        add(all, Language.OLDER_PYTHON, "django", "Django", true, postgres);
+        add(all, Language.OLDER_PYTHON, "django", "Django", true, postgres, maria);
         add(all, Language.OLDER_PYTHON, "sqlalchemy", "SQLAlchemy", true, postgres);
         add(all, Language.PYTHON, "sqlalchemy-async", "SQLAlchemy with asyncio", true, postgres);
         add(all, Language.OLDER_PYTHON, "sqlalchemy-async", "SQLAlchemy with asyncio", true, maria);
@@ -55,7 +55,7 @@ record Combination(Language language, String library, String title, Server serve
         add(all, Language.PYTHON, "psycopg-async", "psycopg 3 with asyncio", false, postgres);
         add(all, Language.PYTHON, "asyncpg", "asyncpg", false, postgres);
         add(all, Language.PYTHON, "pymysql", "PyMySQL", false, maria);
-        add(all, Language.PYTHON, "mysqlclient", "mysqlclient", false, maria);
+        add(all, Language.OLDER_PYTHON, "mysqlclient", "mysqlclient", false, maria);
         add(all, Language.PYTHON, "mysql-connector", "MySQL Connector", false, maria);
         add(all, Language.NODE, "pg", "pg", true, postgres);
         add(all, Language.NODE, "mysql2", "mysql2", true, maria);

@@ -115,7 +115,6 @@ final class JavaDriver {
     private HeldLock hold(String name, List<String> words) throws InterruptedException {
         RenewalTerms terms = option(words, "progress_within")
                 .map(RenewalTerms.PLAIN::withProgressWithin)
-                .or(() -> option(words, "max_hold").map(RenewalTerms.PLAIN::withMaxHold))
                 .orElse(RenewalTerms.PLAIN);
         terms = option(words, "max_hold").map(terms::withMaxHold).orElse(terms);
         return client.locks().hold(LockRequest.of(name).withTtl(ttl(words)).withMaxWait(LockRequest.FOREVER), terms);

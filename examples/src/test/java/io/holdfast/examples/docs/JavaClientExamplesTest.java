@@ -136,7 +136,7 @@ class JavaClientExamplesTest {
         // docs:begin readme
         FencedUpdate pay = FencedUpdate.of("orders").set("state = 'paid'").where("id = ?");
         try (HeldLock held = client.locks().hold(LockRequest.of("orders/42"))) {
-            pay.execute(database, held.token(), 42).orElseThrow();
+            pay.execute(database, held, 42).orElseThrow();
         }
         // docs:end
         assertThatThrownBy(() -> pay.execute(database, 1, 42).orElseThrow()).isInstanceOf(StaleTokenException.class);
