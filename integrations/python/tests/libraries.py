@@ -5,7 +5,7 @@ transaction that the application has begun.
 """
 
 import contextlib
-import importlib
+import importlib.util
 import queue
 from urllib.parse import urlsplit
 
@@ -74,6 +74,7 @@ class Django(DbApi):
 
         if not django.conf.settings.configured:
             django.conf.settings.configure(DATABASES={"default": {}})
+            django.setup()
         self.alias, at = urlsplit(url).scheme, place(url)
         self.db = importlib.import_module("django.db")
         own = {"HOST": at["host"], "PORT": at["port"], "USER": at["user"], "NAME": at["database"], "OPTIONS": {}}
@@ -97,7 +98,8 @@ class SqlAlchemy:
     def __init__(self, url):
         import sqlalchemy.orm
 
-        url = url.replace("mysql:", "mysql+pymysql:").replace("postgresql:", "postgresql+psycopg2:")
+        mysql = "mysql+mysqldb:" if importlib.util.find_spec("MySQLdb") else "mysql+pymysql:"
+        url = url.replace("mysql:", mysql).replace("postgresql:", "postgresql+psycopg2:")
         self.sessions = sqlalchemy.orm.sessionmaker(sqlalchemy.create_engine(url, pool_size=POOL_SIZE))
         self.transaction, self.text = self.sessions.begin, sqlalchemy.text
 

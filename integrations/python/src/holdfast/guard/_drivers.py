@@ -26,8 +26,8 @@ def has_transaction(connection: Any) -> bool | None:
             return bool(connection.is_in_transaction())
         if "pymysql" in packages or "aiomysql" in packages:
             return bool(connection.server_status & _MYSQL_IN_TRANSACTION)
-        if "MySQLdb" in packages:  # it has no status, but COMMIT and ROLLBACK affect no rows
-            return bool(connection.open and not connection.get_autocommit() and connection.affected_rows() > 0)
+        if "MySQLdb" in packages:  # it has no status, but the count of rows is 0 just after a COMMIT or ROLLBACK
+            return bool(connection.open and not connection.get_autocommit() and connection.affected_rows() != 0)
         if "sqlite3" in packages or "mysql.connector" in packages:
             return bool(connection.in_transaction)
     except Exception:  # noqa: BLE001 (each driver has its own error for a closed or returned connection)

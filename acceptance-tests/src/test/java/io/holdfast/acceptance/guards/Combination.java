@@ -47,7 +47,7 @@ record Combination(Language language, String library, String title, Server serve
         add(all, Language.PYTHON, "django", "Django", true, postgres);
         add(all, Language.PYTHON, "sqlalchemy", "SQLAlchemy", true, postgres, maria);
         add(all, Language.OLDER_PYTHON, "django", "Django", true, postgres, maria);
-        add(all, Language.OLDER_PYTHON, "sqlalchemy", "SQLAlchemy", true, postgres);
+        add(all, Language.OLDER_PYTHON, "sqlalchemy", "SQLAlchemy", true, postgres, maria);
         add(all, Language.PYTHON, "sqlalchemy-async", "SQLAlchemy with asyncio", true, postgres);
         add(all, Language.OLDER_PYTHON, "sqlalchemy-async", "SQLAlchemy with asyncio", true, maria);
         add(all, Language.PYTHON, "psycopg2", "psycopg2", false, postgres);
