@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LockLost, type Client } from "holdfast";
-import { InMemoryCluster } from "holdfast/testing";
+import { InMemoryCluster, LockLost, type Client } from "holdfast";
 
 function sendAll(locks: Client, mails: string[], send: (mail: string) => void): Promise<void> {
   return locks.withLock("newsletter", (held) => {

@@ -18,3 +18,4 @@ export { fencedUpdate, type FencedUpdate } from "./guard/update.js";
 export { Held } from "./held.js";
 export type { Notice } from "./leases.js";
 export type { Settings } from "./nodes.js";
+export { InMemoryCluster } from "./testing/index.js";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
-import { InMemoryCluster } from "holdfast/testing";
+import { InMemoryCluster } from "holdfast";
 import { ttlMs } from "./support.js";
 import { testUsualForms } from "./usual-forms.js";
 
@@ -10,7 +10,7 @@ const cluster = new InMemoryCluster();
 testUsualForms(() => cluster.connect());
 
 test("import and require give the same class, and two clusters share no lock", async () => {
-  assert.equal(createRequire(import.meta.url)("holdfast/testing").InMemoryCluster, InMemoryCluster);
+  assert.equal(createRequire(import.meta.url)("holdfast").InMemoryCluster, InMemoryCluster);
   await using held = await cluster.connect().lock("separate");
   assert.equal(await new InMemoryCluster().connect().get(held.name), null);
 });

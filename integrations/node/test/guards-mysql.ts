@@ -1,8 +1,7 @@
 // What only the guards for Node.js have, with MariaDB at MYSQL_URL. GuardScenariosIT has the common rules.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { fencedTransaction, fencedUpdate, present, type FencedUpdate, type Handle } from "holdfast";
-import { InMemoryCluster } from "holdfast/testing";
+import { fencedTransaction, fencedUpdate, InMemoryCluster, present, type FencedUpdate, type Handle } from "holdfast";
 import { createPool } from "mysql2";
 import mysql from "mysql2/promise";
 import { TOKEN } from "./support.js";

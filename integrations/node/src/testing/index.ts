@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-// `holdfast/testing`: a cluster in memory, for the unit tests of an application.
+// A cluster in memory, for the unit tests of an application.
 import { MAX_TTL_MS } from "../acquire.js";
 import { Client } from "../client.js";
 import { millis } from "../errors.js";

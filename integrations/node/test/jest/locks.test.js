@@ -1,8 +1,7 @@
 // ClientRuntimesIT runs this with Jest, in a project that has installed the package.
 /* global require, test, expect */
 /* eslint-disable @typescript-eslint/no-require-imports */
-const { connect, LockLost, NotAcquired } = require("holdfast");
-const { InMemoryCluster } = require("holdfast/testing");
+const { connect, InMemoryCluster, LockLost, NotAcquired } = require("holdfast");
 
 test("a lock excludes others until its work ends, and a test can expire one in memory", async () => {
   const locks = connect([], { timeoutMs: 60_000 });
