@@ -165,7 +165,6 @@ final class LeaseTable {
         }
     }
 
-    /** Changes the TTL that the next renewal uses. */
     /** The client of a repeated acquire counts on its TTL, which a renewal can have shortened meanwhile. */
     void requireTtl(LeaseState lease, long ttlNanos) {
         if (state.featureLevel() >= FeatureLevel.LONGER_TTL_STAYS
@@ -175,6 +174,7 @@ final class LeaseTable {
         }
     }
 
+    /** Changes the TTL that the next renewal uses. */
     void setTtl(LeaseState lease, long ttlNanos) {
         lease.setTtlNanos(ttlNanos);
         state.markDirty(lease);

@@ -64,8 +64,10 @@ final class LockKeys {
         return locks.queues().ahead(name);
     }
 
-    /** {@return whether the permission for a key suffices for a plain put, also if the key ends with its lease} */
-    boolean needsOnlyKeyPermission(KeyPermissions sender) {
+    /**
+     * {@return whether a plain put of a key that ends with its lease stores data if the sender may not have the lock}
+     */
+    boolean hasRegistryEntries(KeyPermissions sender) {
         return locks.featureLevel() >= FeatureLevel.ETCD_REGISTRY_PERMISSIONS && !sender.areIdsBound();
     }
 
