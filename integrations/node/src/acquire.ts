@@ -57,7 +57,7 @@ export class Acquire {
   readonly #cancelled = new AbortController();
   readonly #turn = new AbortController();
   readonly #body: Record<string, unknown>;
-  readonly #end: number;
+  #end: number;
   #isQueued = false;
   #holder = "";
 
@@ -98,6 +98,14 @@ export class Acquire {
     this.#turn.abort();
   }
 
+  /** The program has released a kept lock, so a call with a limit is not refused for it, and its wait begins later. */
+  async #awaitKept(releases: Promise<unknown>[]): Promise<void> {
+    if (releases.length === 0 || this.#end === Infinity) return;
+    const [start, { signal }] = [performance.now(), this.#cancelled];
+    await Promise.race([Promise.all(releases), new Promise((it) => signal.addEventListener("abort", it))]);
+    this.#end += performance.now() - start;
+  }
+
   /** Passes the grant to `keep`, with no pause in which a cancellation could come between them. */
   async run<T>(keep: (grant: Answer) => T): Promise<T> {
     const { signal } = this.options;
@@ -109,7 +117,7 @@ export class Acquire {
     if (queue.push(this) <= MAX_WAITS_PER_LOCK) this.#turn.abort();
     abandonAtExit(this.request, this.nodes, () => this.cancel(new HoldfastError("the program ends", "CANCELLED")));
     try {
-      for (const release of beginWait(this.request)) await release;
+      await this.#awaitKept(beginWait(this.request));
       while (this.#leftMs && !this.#turn.signal.aborted) {
         await pause(Math.min(this.#leftMs, MAX_LOCAL_PAUSE_MS), this.#turn.signal);
       }

@@ -3,7 +3,6 @@ import { setMaxListeners } from "node:events";
 import { Acquire, MAX_TTL_MS, Waits, checkOptions, type LockOptions } from "./acquire.js";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
 import { Held } from "./held.js";
-import { trackTasks } from "./kept.js";
 import { Lease, Leases } from "./leases.js";
 import { Nodes, type Answer, type Body, type Settings, type Transport } from "./nodes.js";
 import { warn } from "./request.js";
@@ -56,7 +55,6 @@ export class Client implements AsyncDisposable {
   constructor(nodes: Transport, leases = new Leases(nodes)) {
     this.#nodes = nodes;
     this.#leases = leases;
-    trackTasks();
     setMaxListeners(0, this.#closed.signal);
   }
 

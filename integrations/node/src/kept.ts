@@ -1,80 +1,64 @@
-// The locks that the program has released, and that are kept until the transaction of a fenced write ends. If that
-// transaction waits for a lock, keeping one can be a deadlock, so this file also decides when to release it early.
-import { AsyncLocalStorage } from "node:async_hooks";
+// The locks that the program has released, and that are kept until the transaction of a fenced write ends. A waiting
+// call can be part of that transaction. Node.js cannot tell that, so a kept lock delays calls only for a limited time.
 import { warn, type Request } from "./request.js";
 
 const CHECK_EVERY_MS = 100;
-const MAX_REMEMBERED = 100; // requests of one task
-const ASKED_AGAIN = "the same task asks for it again";
+const MAX_DELAY_MS = 10_000;
 
 interface Kept {
   readonly since: number;
-  readonly send: () => Promise<unknown>;
-  sent?: Promise<unknown>;
+  readonly released: Promise<unknown>;
+  /** Is absent when the release has been sent. */
+  release?: () => void;
 }
 
 const kept = new Map<Request, Kept>();
-const waits = new Map<Request, { since: number; earlier: readonly Request[] }>();
-/** Node.js has no tasks. The earlier requests of the calling function and of its callers stand for one. */
-const requestsOfTask = new AsyncLocalStorage<readonly Request[]>();
+const waitingSince = new Map<Request, number>();
 let timer: NodeJS.Timeout | undefined;
 
-/** @internal Node.js tells tasks apart only in promises that are created after the first use of the storage. */
-export function trackTasks(): void {
-  requestsOfTask.run([], () => {});
-}
-
-/** @internal Must run before the first `await` of the call. Returns the releases that the request has to wait for. */
+/** @internal Returns the releases of the kept locks that the request asks for. */
 export function beginWait(request: Request): Promise<unknown>[] {
-  const earlier = (requestsOfTask.getStore() ?? []).filter((it) => it.isHeld || waits.has(it)).slice(-MAX_REMEMBERED);
-  requestsOfTask.enterWith([...earlier, request]);
-  waits.set(request, { since: performance.now(), earlier });
-  for (const it of earlier) if (kept.has(it) && overlap(it, request)) releaseEarly(it, ASKED_AGAIN);
-  return [...kept].flatMap(([it, { sent }]) => (sent && overlap(it, request) ? [sent] : []));
+  waitingSince.set(request, performance.now());
+  const inTheWay = [...kept].filter(([it]) => it.names.some((name) => request.names.includes(name)));
+  if (inTheWay.length > 0) timer?.ref();
+  return inTheWay.map(([, it]) => it.released);
 }
 
 /** @internal */
 export function endWait(request: Request): void {
-  waits.delete(request);
+  waitingSince.delete(request);
+  if (waitingSince.size === 0) timer?.unref();
 }
 
-/** @internal Delays `send`, which releases the lock, until `stopKeeping` is called or a deadlock is possible. */
+/** @internal Delays `send`, which releases the lock, until `stopKeeping` is called or a call has waited too long. */
 export function keep(request: Request, send: () => Promise<unknown>): void {
-  kept.set(request, { since: performance.now(), send });
+  let release = () => {};
+  const sent = new Promise((resolve) => (release = () => resolve(send())));
+  kept.set(request, { since: performance.now(), release, released: sent.finally(() => kept.delete(request)) });
   timer ??= setInterval(releaseAfterLongWaits, CHECK_EVERY_MS).unref();
-  for (const [it, { earlier }] of waits) {
-    if (earlier.includes(request) && overlap(it, request)) return releaseEarly(request, ASKED_AGAIN);
-  }
 }
 
 /** @internal Releases the lock if it is kept. */
 export function stopKeeping(request: Request): void {
   const it = kept.get(request);
-  if (it) it.sent ??= it.send().finally(() => kept.delete(request));
+  const release = it?.release;
+  delete it?.release;
+  release?.();
 }
 
-function overlap(one: Request, other: Request): boolean {
-  return one.names.some((name) => other.names.includes(name));
-}
-
-/** Any call counts, because a function that has returned leaves no trace in the task of its caller. */
 function releaseAfterLongWaits(): void {
-  const [oldest] = waits;
-  for (const [request, { since }] of kept) {
-    if (oldest && performance.now() - Math.max(since, oldest[1].since) > request.ttlMs) {
-      releaseEarly(request, `a call has waited for ${oldest[0].title} for longer than the TTL`);
+  const [oldest] = waitingSince;
+  for (const [request, { since, release }] of kept) {
+    const limit = Math.min(MAX_DELAY_MS, request.ttlMs);
+    if (release && oldest && performance.now() - Math.max(since, oldest[1]) > limit) {
+      warn(
+        `${request.title} is released although the transaction of its fenced write is still open, because a call has` +
+          ` waited for ${oldest[0].title} for ${limit} ms. Take the locks around the transaction, several with one call`,
+      );
+      stopKeeping(request);
     }
   }
   if (kept.size > 0) return;
   clearInterval(timer);
   timer = undefined;
-}
-
-function releaseEarly(request: Request, cause: string): void {
-  if (kept.get(request)!.sent) return;
-  warn(
-    `${request.title} is released although the transaction of its fenced write is still open, because ${cause}.` +
-      " Take the locks around the transaction, and several ones with one call",
-  );
-  stopKeeping(request);
 }

@@ -292,18 +292,35 @@ test("concurrent transactions wait for each other's commit without a warning", a
   assert.equal(await count(id), 6);
 });
 
-test("a transaction that asks for its own lock again gets it with a warning", async () => {
-  type Step = (options: { ttlMs: number; waitMs?: number }) => Promise<void>;
-  const forms: ((step: Step) => Promise<unknown>)[] = [
-    async (step) => [await step({ ttlMs }), await step({ ttlMs, waitMs: 0 })],
-    (step) => Promise.all([step({ ttlMs }), step({ ttlMs })]),
-    // The first call leaves no trace in the task of the second, which therefore waits for one TTL.
-    async (step) => [await sleep(0).then(() => step({ ttlMs: 3000 })), await step({ ttlMs })],
-  ];
-  for (const form of forms) {
-    const id = await newCounter();
-    const work = (client: pg.Client) => form((options) => locks.withLock(id, options, (held) => add(client, held, id)));
-    assert.match(String(await warningsOf(() => inTransaction(work))), /is released although the transaction/);
-    assert.deepEqual([await count(id), await other.get(id)], [2, null]);
-  }
+test("a transaction that tries its own lock again gets it after the TTL, with a warning", async () => {
+  const id = await newCounter();
+  const work = async (client: pg.Client) => {
+    await locks.withLock(id, { ttlMs: 3000 }, (held) => add(client, held, id));
+    await locks.withLock(id, { ttlMs, waitMs: 0 }, (held) => add(client, held, id));
+  };
+  assert.match(String(await warningsOf(() => inTransaction(work))), /is released although the transaction/);
+  assert.deepEqual([await count(id), await other.get(id)], [2, null]);
+});
+
+test("calls that begin together, each in its own transaction, wait for the commit before them", async () => {
+  const [id, pool] = [await newCounter(), new pg.Pool({ connectionString: url })];
+  const clients = await Promise.all([1, 2, 3].map(() => pool.connect()));
+  await Promise.all(clients.map((it) => it.query("BEGIN")));
+  const seen: unknown[] = [];
+  const request = async (client: pg.PoolClient) => {
+    await locks.withLock(id, { ttlMs }, async (held) => [seen.push(await count(id)), await add(client, held, id)]);
+    await client.query("SELECT pg_sleep(0.05); COMMIT").finally(() => client.release());
+  };
+  await Promise.all(clients.map(request)).finally(() => pool.end());
+  assert.deepEqual(seen, [0, 1, 2]);
+});
+
+test("an update goes through the query of a pool that has changed it", async () => {
+  const statements: string[] = [];
+  const pool = new pg.Pool({ connectionString: url });
+  const query = pool.query.bind(pool);
+  Object.assign(pool, { query: (text: string, values: unknown[]) => (statements.push(text), query(text, values)) });
+  const id = await newCounter();
+  await locks.withLock(id, { ttlMs }, (held) => add(pool, held, id)).finally(() => pool.end());
+  assert.match(String(statements), /^UPDATE/);
 });

@@ -23,6 +23,7 @@ from holdfast import LockLost, NotAcquired, UsageError
 from holdfast.testing import InMemoryCluster
 
 TTL = 600  # a lock that is free afterwards was released
+STACK = "async with contextlib.AsyncExitStack() as it:"
 
 
 def until(condition):
@@ -297,44 +298,54 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             results.append((type(result) if isinstance(result, Exception) else result, is_warned))
         return results
 
-    async def test_a_block_of_try_lock_that_tests_its_result_gets_none_without_a_warning(self):
+    async def test_a_block_of_try_lock_that_begins_with_a_test_gets_none(self):
+        skips = [(True, False), (False, False)]
         for block in (
-            "print(end='')\nif held is None:\n return False\nreturn True",
             "done = False\nif held:\n done = True\nreturn done",
             "if held and name:\n return True\nreturn False",
             "try:\n if not held:\n  return False\nfinally:\n pass\nreturn True",
             "return held is not None",
             "return True if held else False",
             "return isinstance(held, holdfast.aio.Held)",
-            "work = lambda: held.token\nif held:\n return work() > 0\nreturn False",
+            "return bool(held)",
+            "if held:\n return (lambda: held.token)() > 0\nreturn False",
         ):
-            self.assertEqual(await self.outcomes(block), [(True, False), (False, False)], block)
+            self.assertEqual(await self.outcomes(block), skips, block)
+        enter = "held = await it.enter_async_context(locks.try_lock(name))\n"
+        self.assertEqual(await self.outcomes(enter + "return held is not None", STACK), skips)
+        self.assertEqual(await self.outcomes("return held is not None", "async with wrapper() as held:"), skips)
+
+    async def test_a_block_of_try_lock_with_a_later_test_gets_none_and_a_warning_at_the_first_call(self):
+        warned = [(True, True), (False, True)]
+        self.assertEqual(await self.outcomes("repr(held)\nif held is None:\n return False\nreturn True"), warned)
+        two_items = "async with locks.try_lock(name) as held, contextlib.AsyncExitStack():"
+        self.assertEqual(await self.outcomes("return held is not None", two_items), warned)
+
+    async def test_a_block_of_try_lock_without_a_test_does_not_run_without_the_lock(self):
+        usual = "async with locks.try_lock(name) as held:"
         for start, block in (
-            ("async with contextlib.AsyncExitStack(), locks.try_lock(name) as held, contextlib.AsyncExitStack():", ""),
-            (
-                "async with contextlib.AsyncExitStack() as it:",
-                "held = await it.enter_async_context(locks.try_lock(name))",
-            ),
+            ("async with locks.try_lock(name):", "return True"),
+            (usual, "return True"),
+            (usual, "return 0 < held.token"),
+            (usual, "return len([held]) == 1"),
+            (usual, "done = held.token\nif held:\n return True"),
+            (STACK, "await it.enter_async_context(locks.try_lock(name))\nreturn True"),
+            ("async with wrapper() as held:", "return True"),
+            ("if True:", f"{usual}\n pass\nreturn True if held else 'worked'"),
+            ("if True:", f"async with locks.try_lock(name) as held:\n if held:\n  pass\n{usual}\n return True"),
         ):
-            results = await self.outcomes(block + "\nreturn held is not None", start)
-            self.assertEqual(results, [(True, False), (False, False)], start)
-
-    async def test_a_block_of_try_lock_that_passes_its_result_on_gets_none_and_a_warning_at_the_first_call(self):
-        self.assertEqual(await self.outcomes("return bool(held)"), [(True, True), (False, True)])
-        results = await self.outcomes("return held is not None", "async with wrapper() as held:")
-        self.assertEqual(results, [(True, True), (False, True)])
-
-    async def test_a_block_of_try_lock_that_cannot_test_its_result_does_not_run_without_the_lock(self):
-        refused = [(True, True), (NotAcquired, True)]
-        self.assertEqual(await self.outcomes("return True", "async with locks.try_lock(name):"), refused)
-        self.assertEqual(await self.outcomes("return True"), refused)
-        self.assertEqual(await self.outcomes("return held.token > 0"), refused)
-        stack = "async with contextlib.AsyncExitStack() as it:"
-        self.assertEqual(
-            await self.outcomes("await it.enter_async_context(locks.try_lock(name))\nreturn True", stack), refused
+            self.assertEqual(await self.outcomes(block, start), [(True, True), (NotAcquired, True)], block)
+        catching = (
+            f"try:\n  {usual}\n   done = bool('work')\n   if held:\n    pass\n   return done\n except NotAcquired:"
         )
-        catching = "try:\n  async with locks.try_lock(name) as held:\n   return bool([held])\n except NotAcquired:"
         self.assertEqual(await self.outcomes("return False", catching), [(True, False), (False, False)])
+
+    async def test_mutexes_from_a_generator_expression_belong_to_the_task(self):
+        locks = [self.locks.mutex(self.name + it, ttl=TTL) for it in ("", "/b")]
+        await asyncio.gather(*(it.acquire() for it in locks))
+        for it in locks:
+            await it.release()
+        self.assert_free()
 
     async def test_a_task_can_acquire_for_the_task_that_awaits_it(self):
         async def acquire():

@@ -25,6 +25,8 @@ from libraries import place
 
 from holdfast import InvalidArgument, LockLost, RowMissing, StaleToken, UsageError
 from holdfast.guard import aio, fenced_transaction, fenced_update, present
+from holdfast.guard._handles import handle_of
+from holdfast.guard._rules import Query
 from holdfast.testing import InMemoryCluster
 
 URL, MYSQL_URL = os.environ["DATABASE_URL"], os.environ["MYSQL_URL"]
@@ -125,6 +127,12 @@ class ImplicitTransactions(Transactions):
         with self.assertWarnsRegex(RuntimeWarning, "has only read") as caught:
             self.transaction(TOKEN, "stored")
         self.assertEqual((self.row()[0], caught.filename), ("stored", __file__))
+
+    def test_a_transaction_commits_after_a_read_that_locks_its_row(self):
+        handle_of(self.database).execute(Query("SELECT 1 FROM holdfast.fencing, txid_current() FOR UPDATE OF fencing"))
+        with self.assertWarnsRegex(RuntimeWarning, "has only read"):
+            self.transaction(TOKEN, "stored")
+        self.assertEqual(self.row()[0], "stored")
 
     def test_a_transaction_does_not_commit_an_earlier_write(self):
         self.update(TOKEN, add={"stock": 1})
@@ -296,6 +304,24 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
         del session
         until(lambda: gc.collect() >= 0 and locks.get("a") is None)
 
+    def test_the_next_request_of_a_thread_waits_for_the_commit_although_it_only_tries(self):
+        def request(session):
+            with locks.try_lock("a", ttl=600) as held:
+                fenced_update(session, held, TABLE, where={"id": 1})
+
+        locks, thread = InMemoryCluster().connect(), ThreadPoolExecutor(1)
+        with self.database.session_factory() as first, self.database.session_factory() as second:
+            thread.submit(request, first).result()
+            token = locks.get("a").holders[0].token
+            later = thread.submit(request, second)
+            until(lambda: locks._process().longest_wait() > 0.05)
+            self.assertTrue(locks.check("a", token))
+            first.commit()
+            later.result(30)
+            with self.assertLogs("holdfast") as logs:
+                ThreadPoolExecutor(1).submit(request, second).result(30)
+            self.assertIn("takes it again", logs.output[0])
+
     def test_an_engine_is_refused(self):
         with self.assertRaisesRegex(InvalidArgument, "Take a connection"):
             fenced_update(self.database.get_bind(), TOKEN, TABLE, where={"id": 1})
@@ -314,6 +340,13 @@ class Django(Transactions, KeepsLock, unittest.TestCase):
 
     def begin(self):
         return django.db.transaction.atomic()
+
+    def test_a_second_connection_is_not_replaced_by_that_of_the_thread(self):
+        second = django.db.connections.create_connection("default")
+        with contextlib.closing(second), self.begin():
+            fenced_update(second, TOKEN, TABLE, {COLUMN: "stays"}, where={"id": 1})
+            django.db.transaction.set_rollback(True)
+        self.assertEqual(self.row()[0], "stays")
 
     def test_a_block_can_ask_for_its_rollback(self):
         with fenced_transaction(self.database, TOKEN, self.id()):

@@ -22,7 +22,11 @@ let savepoints = 0;
 /** @internal */
 export function adaptPg(handle: object): Adapter | undefined {
   if (!("query" in handle && "connect" in handle)) return undefined;
-  if ("totalCount" in handle) return adaptPool(handle as Pool);
+  if ("totalCount" in handle) {
+    const pool = handle as Pool;
+    if (!hasChangedQuery(pool)) return adaptPool(pool);
+    return { ...adaptPool(pool), borrow: (use) => use({ ...plainLink(pool), isInTransaction: async () => false }) };
+  }
   if (!("connectionParameters" in handle && "on" in handle)) return undefined;
   const client = handle as unknown as Client;
   return {
@@ -40,13 +44,19 @@ export function adaptWrapper(wrapper: Database, refusal: () => Error): Adapter {
     async borrow(use) {
       if (!provenWrappers.has(wrapper)) {
         const result = await wrapper.query("SELECT 1 AS holdfast", []);
-        const row = result?.rows?.[0] as { holdfast?: unknown } | undefined;
-        if (result?.rowCount !== 1 || row?.holdfast === undefined) throw refusal();
+        if (typeof result?.rowCount !== "number") throw refusal();
         provenWrappers.add(wrapper);
       }
       return use(plainLink(wrapper));
     },
   };
+}
+
+/** A subclass can do more in `query`, such as choosing a schema, so a single update must not bypass it. */
+function hasChangedQuery(pool: object): boolean {
+  let owner = pool;
+  while (!Object.hasOwn(owner, "query")) owner = Object.getPrototypeOf(owner) as object;
+  return !Object.hasOwn(owner, "totalCount");
 }
 
 function adaptPool(pool: Pool): Adapter {

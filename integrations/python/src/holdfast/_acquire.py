@@ -16,14 +16,15 @@ from . import _timing as timing
 from ._errors import HoldfastError, InvalidArgument, LockLost, NotAcquired, Unavailable
 from ._leases import Lease, Leases, Request, Signal, new_id
 from ._nodes import Answer, Json, Nodes, now
-from ._workers import current_worker, log, remaining_work
+from ._workers import log, remaining_work
 
 Seconds = Union[float, timedelta]
 
 MAX_OPEN_WAITS = 32  # requests that a node keeps open until the grant; further waits poll
 _MAX_WAITS_PER_LOCK = 16  # in the queue of the cluster; further ones queue in this process
 _MAX_TTL_SECONDS = 400 * 86_400
-_MAX_LOCAL_PAUSE = 10  # in the queue of this process, between two looks at the locks that are kept for a commit
+_MAX_LOCAL_PAUSE = 60  # in the queue of this process, because a timer cannot wait for ever
+_COMMIT_PAUSE = 0.005
 
 
 class _CommonOptions(TypedDict, total=False):
@@ -72,6 +73,10 @@ class Process(Leases):
         self.is_closed = False
         self.queues: dict[str, list[Acquire]] = {}
         self.open_waits = threading.Semaphore(MAX_OPEN_WAITS)
+
+    def longest_wait(self) -> float:
+        with self.lock:
+            return now() - min((queue[0].started for queue in self.queues.values()), default=now())
 
     def close(self) -> None:
         """Ends all waits and holds. The lock of a running block stays taken, until the block ends or it expires."""
@@ -144,8 +149,9 @@ class Acquire:
         self.lease: Lease | None = None
         self._process, self._is_renewed = process, is_renewed
         self._max_wait = math.inf if wait is None else seconds("wait", wait, 0)
-        self._worker, self._started = current_worker(), now()
-        self._end = self._started + self._max_wait
+        self.started = now()
+        self._end = self.started + self._max_wait
+        self._kept = process.kept.in_the_way(names)
         self._max_hold = math.inf if max_hold is None else seconds("max_hold", max_hold, 0.001)
         self._progress = math.inf if progress_within is None else seconds("progress_within", progress_within, 0.001)
         self._turn, self._cancelled = Signal(), Signal()
@@ -204,13 +210,27 @@ class Acquire:
         """Returns the longest pause before the next step, and the signal that ends it early."""
         if self._turn.is_set():
             return self._cancelled, self._pause
-        return self._turn, min(self._left(), _MAX_LOCAL_PAUSE)
+        return self._turn, self._pause if self._kept else min(self._left(), _MAX_LOCAL_PAUSE)
+
+    def _awaits_commit(self) -> bool:
+        """The program has released a kept lock, so a call with a limit is not refused for it, and its wait is later."""
+        kept, self._kept = self._kept, []
+        for lock, is_own in kept:
+            if is_own or not lock.is_needed():
+                lock.release("its transaction takes it again")
+            elif self._max_wait < math.inf and lock in self._process.kept.locks:
+                self._kept.append((lock, False))
+        if kept and not self._kept:
+            self._end = now() + self._max_wait
+        return bool(self._kept)
 
     def step(self, started: float) -> None:
         """Sends one request, and sets `lease` after a grant. The time limit for finding a node began at `started`."""
         self._pause = 0
         self._check_wanted()
-        self._process.kept.make_way(self._worker, self.request.names, now() - self._started)
+        if self._awaits_commit():
+            self._pause, self._end = _COMMIT_PAUSE, now() + _COMMIT_PAUSE + self._max_wait
+            return
         if self._left() and not self._turn.is_set():
             return
         is_open = self._left() > 0 and self._process.open_waits.acquire(blocking=False)

@@ -7,13 +7,14 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple
 
-from ._workers import current_worker, has_ended, log
+from ._nodes import now
+from ._workers import log
 
 if TYPE_CHECKING:
     from ._leases import Lease, Leases
-    from ._workers import Worker
 
 _FIRST_PAUSE, _MAX_PAUSE = 0.002, 0.05
+_MAX_DELAY = 10  # seconds; a call can be part of the transaction, which then waits for itself
 _RIGHT_FORM = "put the whole transaction inside the block of the lock"
 
 _warned: set[str] = set()
@@ -27,23 +28,30 @@ class FencedWrite(NamedTuple):
     """Any thread can call it."""
     transaction: object | None
     """Stands for this very transaction. It is None for a driver that only says whether there is any."""
+    is_callers: Callable[[], bool] = lambda: False
+    """Whether the calling code certainly works in this transaction. The same thread or task does not prove that."""
 
 
 class KeptLock:
     """A lock that the program has released, and that stays renewed until its transactions have ended."""
 
     def __init__(self, leases: Leases, lease: Lease, writes: list[FencedWrite]) -> None:
-        self.lease, self.worker = lease, current_worker()
+        self.lease, self._since = lease, now()
         self._leases, self._writes = leases, writes
         self._releasing = threading.Lock()
 
     def is_needed(self) -> bool:
         return any(it.is_open() for it in self._writes)
 
+    def is_callers(self) -> bool:
+        return any(it.is_open() and it.is_callers() for it in self._writes)
+
     def watch(self) -> None:
         """Polls, because no library reports each end of a transaction after it has happened."""
-        pause = _FIRST_PAUSE
+        pause, limit = _FIRST_PAUSE, min(_MAX_DELAY, self.lease.request.ttl)
         while self.is_needed() and self.lease.is_live():
+            if now() - self._since > limit and self._leases.longest_wait() > limit:
+                self.release(f"a call of this process has waited for a lock for {limit} s")
             time.sleep(pause)
             pause = min(1.2 * pause, _MAX_PAUSE)
         loss = None if self.lease.is_live() else self.lease.loss()
@@ -95,11 +103,6 @@ class KeptLocks:
             if it.lease.token == token and not it.is_needed():
                 it.release()
 
-    def make_way(self, worker: Worker, names: list[str], waited: float) -> None:
-        """Releases the locks that are in the way of an acquire, whose transaction would otherwise wait for itself."""
-        for it in list(self.locks):
-            is_wanted = not set(names).isdisjoint(it.lease.request.names)
-            if is_wanted and (it.worker is worker or not it.is_needed()):
-                it.release("its transaction takes it again")
-            elif waited > it.lease.request.ttl and (it.worker is worker or (is_wanted and has_ended(it.worker))):
-                it.release(f"its transaction waits for {', '.join(names)}")
+    def in_the_way(self, names: list[str]) -> list[tuple[KeptLock, bool]]:
+        """Returns the locks with one of these names, and for each whether the calling code is in its transaction."""
+        return [(it, it.is_callers()) for it in list(self.locks) if set(names) & set(it.lease.request.names)]

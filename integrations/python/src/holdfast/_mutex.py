@@ -49,7 +49,8 @@ class MutexState(Generic[H]):
         """A generator owns its grant, because it can continue in any thread or task while they do other work."""
         frame = outside_contextlib(caller)
         is_generator = frame.f_code.co_flags & (inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR)
-        return os.getpid(), frame if is_generator else cls._worker()
+        # An expression has no later statement that could release the lock.
+        return os.getpid(), frame if is_generator and frame.f_code.co_name != "<genexpr>" else cls._worker()
 
     def _running_owner(self) -> Owner | None:
         """Returns the generator that runs the present code, or else its thread or task, if that has a grant."""

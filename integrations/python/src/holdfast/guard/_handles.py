@@ -6,8 +6,10 @@ import sys
 import threading
 import warnings
 import weakref
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
+from functools import partial
+from types import FrameType
 from typing import Any, Protocol, Union
 
 from .._commits import FencedWrite
@@ -31,7 +33,11 @@ class _DjangoProxy(Protocol):
 
 Database = Union[_WithCursor, _WithSavepoints, _DjangoProxy]
 
-HAS_WRITTEN = Query("SELECT txid_current_if_assigned() IS NOT NULL")
+# `SELECT … FOR UPDATE` and `nextval` also assign a transaction id, but take no such lock on a table.
+HAS_WRITTEN = Query(
+    "SELECT txid_current_if_assigned() IS NOT NULL AND EXISTS (SELECT 1 FROM pg_locks JOIN pg_class ON oid = relation"
+    " WHERE pid = pg_backend_pid() AND mode = 'RowExclusiveLock' AND relkind IN ('r', 'p', 'f'))"
+)
 
 _blocks: dict[int, Worker] = {}  # the running fenced transactions, by the id of their connection
 
@@ -41,6 +47,8 @@ class Handle:
 
     def __init__(self, database: Any, dialect: Dialect) -> None:
         self.database, self.dialect = database, dialect
+        self.given = database
+        """The object that the program has passed, which can be a proxy."""
 
     def run(self, steps: Steps) -> None:
         try:
@@ -160,8 +168,15 @@ class _Django(Handle):
         ):
             callback = _OnCommit(fence)
             reference = weakref.ref(callback)
-            add_write(fence, FencedWrite(resource, lambda: getattr(reference(), "is_open", False), reference))
+            is_callers = partial(_is_current_in_django, database)
+            add_write(
+                fence, FencedWrite(resource, lambda: getattr(reference(), "is_open", False), reference, is_callers)
+            )
             database.on_commit(callback)
+
+
+def _is_current_in_django(database: Any) -> bool:
+    return sys.modules["django.db"].connections[database.alias] is database
 
 
 class _OnCommit:
@@ -206,11 +221,31 @@ class _SqlAlchemyConnection(Handle):
             return
         reference = weakref.ref(transaction)
         if all(it.transaction != reference for it in fence.lease.writes):
-            add_write(fence, FencedWrite(resource, lambda: getattr(reference(), "is_active", False), reference))
+            is_callers = partial(_is_used_by_caller, weakref.ref(self.given), weakref.ref(self.database))
+            add_write(
+                fence, FencedWrite(resource, lambda: getattr(reference(), "is_active", False), reference, is_callers)
+            )
             self._after_transaction(fence)
 
     def _after_transaction(self, fence: Fence) -> None:
         """The events of a `Connection` come before the commit, so they are of no use."""
+
+
+def _is_used_by_caller(given: Callable[[], Any], database: Callable[[], Any]) -> bool:
+    """Tells whether a running function has the session as a variable, or as an attribute of its object."""
+    handle = given()
+    if hasattr(handle, "session_factory"):
+        session = handle.registry() if handle.registry.has() else None
+        return session is not None and getattr(session, "sync_session", session) is database()
+    frame: FrameType | None = sys._getframe(1)
+    while frame and handle is not None:
+        variables = list(frame.f_locals.values())
+        with suppress(AttributeError, KeyError):
+            variables += object.__getattribute__(frame.f_locals["self"], "__dict__").values()
+        if any(it is handle for it in variables):
+            return True
+        frame = frame.f_back
+    return False
 
 
 class _SqlAlchemySession(_SqlAlchemyConnection):
@@ -299,10 +334,14 @@ def handle_of(database: Any) -> Handle:
     if is_async(database):
         raise InvalidArgument(f"database is {describe(database)}; import the guards for it from holdfast.guard.aio")
     if "django" in packages and hasattr(database, "vendor"):
-        return _Django(sys.modules["django.db"].connections[database.alias], Dialect("format", database.vendor))
+        is_proxy = type(database).__name__.endswith("ConnectionProxy")  # it stands for the connection of each thread
+        own = sys.modules["django.db"].connections[database.alias] if is_proxy else database
+        return _Django(own, Dialect("format", database.vendor))
     if "sqlalchemy" in packages:
         if hasattr(database, "session_factory"):  # threads share a `scoped_session`, but not its session
-            return handle_of(database())
+            handle = handle_of(database())
+            handle.given = database
+            return handle
         if hasattr(database, "get_bind"):
             return _SqlAlchemySession(database, Dialect("named", database.get_bind().dialect.name, True))
         if hasattr(database, "in_transaction"):

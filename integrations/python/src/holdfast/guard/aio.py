@@ -150,10 +150,10 @@ class _Psycopg(_Asyncpg):
 class _SqlAlchemy:
     """Runs the handle for threads through `run_sync`, as SQLAlchemy runs its own code."""
 
-    def __init__(self, database: Any) -> None:
-        self._database = database
+    def __init__(self, given: Any) -> None:
+        self._database = database = given() if hasattr(given, "session_factory") else given
         self._handle = handle_of(getattr(database, "sync_session", None) or database.sync_connection)
-        self.dialect = self._handle.dialect
+        self._handle.given, self.dialect = given, self._handle.dialect
 
     async def run(self, steps: Steps) -> None:
         await self._database.run_sync(lambda _: self._handle.run(steps))
@@ -180,11 +180,8 @@ _Handle = Union[_Asyncpg, _SqlAlchemy]
 
 def _handle_of(database: Any, accepts_pool: bool = False) -> _Handle:
     packages = packages_of(database)
-    if "sqlalchemy.ext.asyncio" in packages:
-        if hasattr(database, "session_factory"):
-            return _handle_of(database())
-        if hasattr(database, "run_sync"):
-            return _SqlAlchemy(database)
+    if "sqlalchemy.ext.asyncio" in packages and (hasattr(database, "run_sync") or hasattr(database, "session_factory")):
+        return _SqlAlchemy(database)
     if "psycopg" in packages and is_async(database) and hasattr(database, "pgconn"):
         return _Psycopg(database)
     if "asyncpg" in packages and hasattr(database, "fetch") and (accepts_pool or hasattr(database, "transaction")):

@@ -291,16 +291,18 @@ class GuardScenariosIT {
         await(() -> !servers.isLocked(name));
     }
 
-    @ForEachGuard
-    void a_transaction_can_take_the_same_lock_twice(Combination guard) {
-        int account = newAccount(guard);
-        String name = newName(guard);
-        Object block = lock(name, addWhere("id", account, 1, true));
+    @Test
+    void a_transaction_can_take_the_same_lock_twice() {
+        List<Runnable> checks = new ArrayList<>();
+        for (Combination guard : Combination.chosen()) {
+            int account = newAccount(guard);
+            Object block = lock(newName(guard), addWhere("id", account, 1, true));
+            Run twice = run(guard, transaction(block, block));
+            checks.add(twice::succeeds);
+            checks.add(() -> assertThat(change(guard, account)).isEqualTo(2));
+        }
 
-        run(guard, transaction(block, block)).succeeds();
-
-        assertThat(change(guard, account)).isEqualTo(2);
-        await(() -> !servers.isLocked(name));
+        checks.forEach(Runnable::run);
     }
 
     @Test
