@@ -70,12 +70,6 @@ public final class FeatureLevel {
      */
     public static final int LONGER_TTL_STAYS = 10;
 
-    /**
-     * From this feature level on, a key that ends with its lease is data if its unbound principal may not have its
-     * lock.
-     */
-    public static final int ETCD_REGISTRY_PERMISSIONS = 10;
-
     /** From this feature level on, ZooKeeper nodes with five more words in their names can wait behind a gate. */
     public static final int MORE_ZOOKEEPER_WORDS = 10;
 

@@ -84,9 +84,6 @@ final class LeasedKeys implements NewLockKeys {
                 boolean isTested = tested.contains(key);
                 boolean seesGate = role == Role.QUEUE_KEY && (isTested || readsQueue(key, comparisons, operations));
                 NewKey created = new NewKey(key, role, put.getLease(), isTested, seesGate);
-                if (isRegistryEntry(created)) {
-                    continue;
-                }
                 requirePermission(created);
                 planned.put(key, created);
                 hasCreated |= role == Role.SINGLE_KEY ? gateSingleKey(created) : seesGate && gateQueueKey(created);
@@ -180,14 +177,6 @@ final class LeasedKeys implements NewLockKeys {
         lockKeys.checkLimits(created.key, created.role, request.sender());
     }
 
-    /** Such a key was plain data before feature level 9. As a request, it would hold a lock without the permission. */
-    private boolean isRegistryEntry(NewKey created) {
-        return created.role == Role.QUEUE_KEY
-                && !created.seesGate
-                && lockKeys.hasRegistryEntries(request.sender())
-                && !request.sender().canWrite(created.lock());
-    }
-
     private void requirePermission(NewKey created) {
         if (created.role == Role.QUEUE_KEY
                 && !created.isTested
@@ -208,16 +197,12 @@ final class LeasedKeys implements NewLockKeys {
             keepRole(key, before, after.build());
             return;
         }
-        after.clearIsInConflict().clearIsRegistryEntry();
+        after.clearIsInConflict();
         NewKey created = planned.get(key);
         if (created == null) {
             // The key exists without a lease, or this txn has deleted it. No gate can come before it.
             created = new NewKey(key, LockKeyNames.roleOf(key, lease), lease, false, false);
             if (created.role == Role.DATA) {
-                return;
-            }
-            if (isRegistryEntry(created)) {
-                after.setIsRegistryEntry(true);
                 return;
             }
             request.budget().chargeWork(2 * EtcdRequest.WORK_PER_WRITE);

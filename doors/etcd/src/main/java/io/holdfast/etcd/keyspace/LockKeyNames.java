@@ -37,7 +37,7 @@ final class LockKeyNames {
     /** {@return the role that a {@linkplain DormantKeys dormant key} must get; {@code DATA} for any other key} */
     static Role missingRole(String key, StoredKeyValue stored) {
         Role stated = stored.getRole();
-        if ((stated != Role.DATA && stated != Role.SINGLE_KEY) || stored.getIsRegistryEntry()) {
+        if (stated != Role.DATA && stated != Role.SINGLE_KEY) {
             return Role.DATA;
         }
         Role role = roleOf(key, stored.getKv().getLease());

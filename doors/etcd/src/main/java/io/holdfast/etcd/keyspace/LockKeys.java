@@ -64,13 +64,6 @@ final class LockKeys {
         return locks.queues().ahead(name);
     }
 
-    /**
-     * {@return whether a plain put of a key that ends with its lease stores data if the sender may not have the lock}
-     */
-    boolean hasRegistryEntries(KeyPermissions sender) {
-        return locks.featureLevel() >= FeatureLevel.ETCD_REGISTRY_PERMISSIONS && !sender.areIdsBound();
-    }
-
     /** Refuses a new lock key if the store is at a limit. */
     void checkLimits(String key, Role role, KeyPermissions sender) {
         locks.queues()

@@ -293,26 +293,8 @@ class LeasedKeysTest {
     // ---- permissions
 
     @Test
-    void an_unbound_principal_registers_below_its_prefix_but_gets_no_lock_above_it() {
+    void a_key_that_ends_with_its_lease_needs_the_permission_for_its_lock() {
         Sender shop = sender("shop", "job/");
-        store.run(grantCommand(13, 60).setSender(shop));
-
-        assertThat(store.run(createIfMissing("job/d", 13).setSender(shop)).getError())
-                .isEqualTo(EtcdError.DENIED.text());
-        assertThat(store.run(put("job/d", "", 13).setSender(shop)).getError()).isEmpty();
-        store.restart();
-        store.apply(store.acquireCommand("job", "java"));
-        assertThat(holder().owner()).hasToString("java");
-        assertThat(store.run(put("job/d", "again", 13).setSender(shop)).getError())
-                .isEmpty();
-        assertThat(store.table.waiterCount()).isZero();
-        assertThat(store.run(delete("job/d").setSender(shop)).getError()).isEmpty();
-        assertThat(store.run(put("mail/d", "", 13).setSender(shop)).getError()).isEqualTo(EtcdError.DENIED.text());
-    }
-
-    @Test
-    void with_bound_ids_a_key_that_ends_with_its_lease_needs_the_permission_for_its_lock() {
-        Sender shop = sender("shop", "job/").toBuilder().setAreIdsBound(true).build();
         store.run(grantCommand(13, 60).setSender(shop));
 
         assertThat(store.run(put("job/d", "", 13).setSender(shop)).getError()).contains("permission acquire=job");
