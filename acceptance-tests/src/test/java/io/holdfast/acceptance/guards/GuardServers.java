@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 
@@ -158,7 +159,8 @@ final class GuardServers implements AutoCloseable {
     }
 
     private synchronized List<String> query(Server server, String sql) {
-        try (Statement statement = connections.get(server).createStatement()) {
+        try (Statement statement =
+                Objects.requireNonNull(connections.get(server)).createStatement()) {
             List<String> values = new ArrayList<>();
             if (statement.execute(sql)) {
                 for (ResultSet rows = statement.getResultSet(); rows.next(); ) {

@@ -5,13 +5,12 @@ import io.holdfast.client.ClusterStatus;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.HoldfastException;
 import io.holdfast.client.LimitInfo;
-import io.holdfast.core.model.Limit;
 import java.util.List;
 import java.util.Optional;
 
 /** Recommends shares of the store to a cluster that has none, as after an upgrade. */
 final class SharesCheck {
-    private static final List<Limit> SHARES = List.of(Limit.STORE_PERCENT_FOR_DATA, Limit.STORE_PERCENT_PER_PRINCIPAL);
+    private static final List<String> SHARES = List.of("store-percent-for-data", "store-percent-per-principal");
 
     private SharesCheck() {}
 
@@ -32,18 +31,14 @@ final class SharesCheck {
     }
 
     static Optional<Finding> check(List<LimitInfo> limits, String options) {
-        for (Limit share : SHARES) {
-            if (limits.stream().noneMatch(it -> it.name().equals(share.key()) && it.most() == share.highest())) {
-                return Optional.empty();
-            }
-        }
-        return Optional.of(new Finding(
-                "shares",
-                Finding.State.NOTE,
-                List.of("data or one principal can fill the store, which then refuses all new locks; set shares above"
-                        + " the use that 'cluster limits' shows"),
-                SHARES.stream()
-                        .map(it -> ShellWords.program() + " cluster limits " + it.key() + "=" + it.usual() + options)
-                        .toList()));
+        List<String> commands = limits.stream()
+                .filter(it -> SHARES.contains(it.name()) && it.most() == it.highest())
+                .map(it -> ShellWords.program() + " cluster limits " + it.name() + "=" + it.usual() + options)
+                .toList();
+        String problem = "data or one principal can fill the store, which then refuses all new locks; set shares above"
+                + " the use that 'cluster limits' shows";
+        return commands.size() < SHARES.size()
+                ? Optional.empty()
+                : Optional.of(new Finding("shares", Finding.State.NOTE, List.of(problem), commands));
     }
 }
