@@ -1,5 +1,7 @@
 // Ends the waits of a process that exits or gets a signal. An exit also releases the grants that no block has entered,
 // unless their work can continue. A signal releases none: a listener would keep it from ending synchronous work.
+import type { ChildProcess } from "node:child_process";
+import { subscribe } from "node:diagnostics_channel";
 import { constants } from "node:os";
 import { Worker } from "node:worker_threads";
 import { Nodes, type Transport } from "./nodes.js";
@@ -14,6 +16,12 @@ const STILL_WORKING = /^(ProcessWrap|FSReq)/;
 /** Node.js has no list of its threads. */
 const threads = new Set<Worker>();
 process.on("worker", (thread) => threads.add(thread.once("exit", () => threads.delete(thread))));
+/** The active resources lack a child process after its `unref()`. */
+const children = new Set<ChildProcess>();
+subscribe("child_process", (message) => {
+  const child = (message as { process: ChildProcess }).process;
+  children.add(child.once("close", () => children.delete(child)));
+});
 
 /** The program of the thread. It is a text, because a bundler would leave out a file and rewrite a function. */
 const ABANDON = `
@@ -55,7 +63,8 @@ function abandonNow(): void {
 }
 
 function releaseNow(): void {
-  if (threads.size > 0 || process.getActiveResourcesInfo().some((it) => STILL_WORKING.test(it))) return;
+  const hasChild = [...children].some((it) => it.pid !== undefined && it.exitCode === null && it.signalCode === null);
+  if (hasChild || threads.size > 0 || process.getActiveResourcesInfo().some((it) => STILL_WORKING.test(it))) return;
   const all = [...grants].map(([request, { nodes, end }]) => ({ nodes, request, token: end() }));
   all.forEach((it) => it.token && forgetGrant(it.request));
   sendNow(all.filter((it) => it.token));

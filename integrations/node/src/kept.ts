@@ -19,7 +19,7 @@ let timer: NodeJS.Timeout | undefined;
 /** @internal Returns the releases of the kept locks that the request asks for. */
 export function beginWait(request: Request): Promise<unknown>[] {
   waitingSince.set(request, performance.now());
-  const inTheWay = [...kept].filter(([it]) => it.names.some((name) => request.names.includes(name)));
+  const inTheWay = [...kept].filter(([it]) => overlap(it, request));
   if (inTheWay.length > 0) timer?.ref();
   return inTheWay.map(([, it]) => it.released);
 }
@@ -47,13 +47,14 @@ export function stopKeeping(request: Request): void {
 }
 
 function releaseAfterLongWaits(): void {
-  const [oldest] = waitingSince;
   for (const [request, { since, release }] of kept) {
-    const limit = Math.min(MAX_DELAY_MS, request.ttlMs);
-    if (release && oldest && performance.now() - Math.max(since, oldest[1]) > limit) {
+    // A call for another lock that was waiting before, such as that of a standby, is no part of the transaction.
+    const related = [...waitingSince].filter(([it, start]) => start > since || overlap(it, request));
+    const [waiter] = related.find(([, start]) => performance.now() - Math.max(since, start) > MAX_DELAY_MS) ?? [];
+    if (release && waiter) {
       warn(
         `${request.title} is released although the transaction of its fenced write is still open, because a call has` +
-          ` waited for ${oldest[0].title} for ${limit} ms. Take the locks around the transaction, several with one call`,
+          ` waited for ${waiter.title} for 10 s. Take the locks around the transaction, several with one call`,
       );
       stopKeeping(request);
     }
@@ -61,4 +62,8 @@ function releaseAfterLongWaits(): void {
   if (kept.size > 0) return;
   clearInterval(timer);
   timer = undefined;
+}
+
+function overlap(one: Request, other: Request): boolean {
+  return one.names.some((name) => other.names.includes(name));
 }

@@ -65,7 +65,8 @@ test("a signal frees no lock, nor does an exit while a child process or a thread
   const child = `(await import("node:child_process")).spawn("cat")`;
   const thread = `const { Worker } = await import("node:worker_threads");
     await new Promise((online) => new Worker("setInterval(() => {}, 100)", { eval: true }).on("online", online))`;
-  for (const code of [`process.emit("SIGTERM", "SIGTERM")`, `${child}; process.exit()`, `${thread}; process.exit()`]) {
+  const exits = [child, `${child}.unref()`, thread].map((it) => `${it}; process.exit()`);
+  for (const code of [`process.emit("SIGTERM", "SIGTERM")`, ...exits]) {
     assert.deepEqual(await endings(code), ["give-up b"], code);
   }
 });

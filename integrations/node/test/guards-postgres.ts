@@ -292,10 +292,10 @@ test("concurrent transactions wait for each other's commit without a warning", a
   assert.equal(await count(id), 6);
 });
 
-test("a transaction that tries its own lock again gets it after the TTL, with a warning", async () => {
+test("a transaction that tries its own lock again gets it after a delay, with a warning", async () => {
   const id = await newCounter();
   const work = async (client: pg.Client) => {
-    await locks.withLock(id, { ttlMs: 3000 }, (held) => add(client, held, id));
+    await locks.withLock(id, { ttlMs }, (held) => add(client, held, id));
     await locks.withLock(id, { ttlMs, waitMs: 0 }, (held) => add(client, held, id));
   };
   assert.match(String(await warningsOf(() => inTransaction(work))), /is released although the transaction/);
@@ -313,6 +313,16 @@ test("calls that begin together, each in its own transaction, wait for the commi
   };
   await Promise.all(clients.map(request)).finally(() => pool.end());
   assert.deepEqual(seen, [0, 1, 2]);
+});
+
+test("a transaction with options inside a fenced one is refused before it can commit", async () => {
+  const resource = await newCounter();
+  const work = async (sql: pg.PoolClient) => {
+    await sql.query(increment(resource));
+    await drizzle(sql).transaction(async () => {}, { isolationLevel: "read committed" });
+  };
+  await assert.rejects(fencedTransaction(database, TOKEN, work, { resource }));
+  assert.equal(await count(resource), 0);
 });
 
 test("an update goes through the query of a pool that has changed it", async () => {

@@ -8,6 +8,7 @@ import contextlib
 import contextvars
 import datetime
 import gc
+import logging
 import subprocess
 import sys
 import threading
@@ -23,6 +24,8 @@ from holdfast import LockLost, NotAcquired, UsageError
 from holdfast.testing import InMemoryCluster
 
 TTL = 600  # a lock that is free afterwards was released
+USUAL = "async with locks.try_lock(name) as held:"
+ENTER = "await it.enter_async_context(locks.try_lock(name))"
 STACK = "async with contextlib.AsyncExitStack() as it:"
 
 
@@ -280,7 +283,7 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
         self.locks = self.connect_async()
         self.addAsyncCleanup(self.locks.close)
 
-    async def outcomes(self, block, start="async with locks.try_lock(name) as held:"):
+    async def outcomes(self, block, start):
         """Runs a function that has no source file, with a free lock and with a held one."""
 
         @contextlib.asynccontextmanager
@@ -288,7 +291,16 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             async with self.locks.try_lock(self.name) as held:
                 yield held
 
-        results, names = [], {"locks": self.locks, "name": self.name, "wrapper": wrapper, **globals()}
+        @contextlib.asynccontextmanager
+        async def working_wrapper():
+            async with self.locks.try_lock(self.name) as held:
+                await work()
+                yield held
+
+        async def work(*_):
+            return True
+
+        results, names = [], {**globals(), **locals(), "locks": self.locks, "name": self.name, "logging": logging}
         exec(f"async def program():\n {start}\n  " + block.replace("\n", "\n  "), names)  # noqa: S102
         for other in (contextlib.nullcontext, lambda: self.other.lock(self.name, ttl=TTL)):
             with other(), warnings.catch_warnings(record=True) as caught:
@@ -298,47 +310,49 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             results.append((type(result) if isinstance(result, Exception) else result, is_warned))
         return results
 
-    async def test_a_block_of_try_lock_that_begins_with_a_test_gets_none(self):
-        skips = [(True, False), (False, False)]
-        for block in (
-            "done = False\nif held:\n done = True\nreturn done",
-            "if held and name:\n return True\nreturn False",
-            "try:\n if not held:\n  return False\nfinally:\n pass\nreturn True",
-            "return held is not None",
-            "return True if held else False",
-            "return isinstance(held, holdfast.aio.Held)",
-            "return bool(held)",
-            "if held:\n return (lambda: held.token)() > 0\nreturn False",
+    async def test_a_block_of_try_lock_gets_none_if_its_work_needs_the_lock(self):
+        for start, block in (
+            (USUAL, "done = False\nif held:\n done = await work()\nlogging.debug('done')\nreturn done"),
+            (USUAL, "logging.debug('got %s', held)\nif held is None:\n return False\nreturn await work()"),
+            (USUAL, "if held and name:\n return await work()\nreturn False"),
+            (USUAL, "try:\n if not held:\n  return False\nfinally:\n pass\nreturn await work()"),
+            (
+                USUAL,
+                "if held == None:\n with contextlib.suppress():\n  await work()\n return False\nreturn await work()",
+            ),
+            (USUAL, "return held is not None"),
+            (USUAL, "return await work() if held else False"),
+            (USUAL, "if isinstance(held, holdfast.aio.Held):\n return await work()\nreturn False"),
+            (USUAL, "return bool(held)"),
+            (USUAL, "if held:\n return (lambda: held.token)() > 0\nreturn False"),
+            ("if True:", f"for _ in 'ab':\n {USUAL}\n  if not held:\n   continue\n  await work()\nreturn bool(held)"),
+            (STACK, f"held = {ENTER}\nif not held:\n return False\nreturn await work()"),
+            (STACK, f"if not {ENTER}:\n return False\nreturn await work()"),
+            (STACK, f"if (held := {ENTER}) is None:\n return False\nreturn held.is_held"),
+            ("async with wrapper() as held:", "return await work() if held else False"),
         ):
-            self.assertEqual(await self.outcomes(block), skips, block)
-        enter = "held = await it.enter_async_context(locks.try_lock(name))\n"
-        self.assertEqual(await self.outcomes(enter + "return held is not None", STACK), skips)
-        self.assertEqual(await self.outcomes("return held is not None", "async with wrapper() as held:"), skips)
+            self.assertEqual(await self.outcomes(block, start), [(True, False), (False, False)], block)
 
-    async def test_a_block_of_try_lock_with_a_later_test_gets_none_and_a_warning_at_the_first_call(self):
-        warned = [(True, True), (False, True)]
-        self.assertEqual(await self.outcomes("repr(held)\nif held is None:\n return False\nreturn True"), warned)
-        two_items = "async with locks.try_lock(name) as held, contextlib.AsyncExitStack():"
-        self.assertEqual(await self.outcomes("return held is not None", two_items), warned)
-
-    async def test_a_block_of_try_lock_without_a_test_does_not_run_without_the_lock(self):
-        usual = "async with locks.try_lock(name) as held:"
+    async def test_a_block_of_try_lock_that_could_work_without_the_lock_warns_and_does_not_run(self):
         for start, block in (
             ("async with locks.try_lock(name):", "return True"),
-            (usual, "return True"),
-            (usual, "return 0 < held.token"),
-            (usual, "return len([held]) == 1"),
-            (usual, "done = held.token\nif held:\n return True"),
-            (STACK, "await it.enter_async_context(locks.try_lock(name))\nreturn True"),
-            ("async with wrapper() as held:", "return True"),
-            ("if True:", f"{usual}\n pass\nreturn True if held else 'worked'"),
-            ("if True:", f"async with locks.try_lock(name) as held:\n if held:\n  pass\n{usual}\n return True"),
+            (USUAL, "return True"),
+            (USUAL, "return 0 < held.token"),
+            (USUAL, "return await work(held)"),
+            (USUAL, "await work()\nif held:\n pass\nreturn True"),
+            (USUAL, "len([])\nif not held:\n return False\nreturn True"),
+            (USUAL, "if held:\n with contextlib.suppress():\n  pass\nreturn await work()"),
+            (USUAL, "if not held:\n with contextlib.suppress():\n  pass\nreturn await work()"),
+            (USUAL, "token = held.token if held else None\nreturn await work(token)"),
+            (USUAL, "logging.debug(len([]))\nreturn held is not None"),
+            (USUAL, "assert held is not None\nreturn True"),
+            (STACK, f"{ENTER}\nreturn True"),
+            ("async with wrapper() as held:", "return await work()"),
+            ("async with working_wrapper() as held:", "return held is not None"),
+            ("if True:", f"{USUAL}\n await work()\nreturn True if held else 'worked'"),
+            ("if True:", f"{USUAL}\n if held:\n  pass\n{USUAL}\n return True"),
         ):
             self.assertEqual(await self.outcomes(block, start), [(True, True), (NotAcquired, True)], block)
-        catching = (
-            f"try:\n  {usual}\n   done = bool('work')\n   if held:\n    pass\n   return done\n except NotAcquired:"
-        )
-        self.assertEqual(await self.outcomes("return False", catching), [(True, False), (False, False)])
 
     async def test_mutexes_from_a_generator_expression_belong_to_the_task(self):
         locks = [self.locks.mutex(self.name + it, ttl=TTL) for it in ("", "/b")]

@@ -136,10 +136,16 @@ class ImplicitTransactions(Transactions):
 
     def test_a_transaction_does_not_commit_an_earlier_write(self):
         self.update(TOKEN, add={"stock": 1})
-        with self.assertWarnsRegex(RuntimeWarning, "has written") if self.warns_after_a_write else no_warning():
+        with self.assertWarnsRegex(RuntimeWarning, "does not commit") if self.warns_after_a_write else no_warning():
             self.transaction(TOKEN, "undone")
         self.database.rollback()
         self.assertEqual(self.row(), (None, 5, None))
+
+    def test_a_block_can_decline_with_a_rollback(self):
+        with fenced_transaction(self.database, TOKEN, self.id()):
+            self.update(TOKEN, {COLUMN: "undone"})
+            self.database.rollback()
+        self.assertIsNone(self.row()[0])
 
     def test_a_token_is_presented_to_the_open_transaction(self):
         present(self.database, TOKEN, self.id())
@@ -279,6 +285,13 @@ class SqlAlchemyConnection(ImplicitTransactions, KeepsLock, unittest.TestCase):
     def await_free(self, locks):
         until(lambda: locks.get("a") is None)
 
+    def test_a_transaction_that_was_begun_without_a_block_is_joined(self):
+        outer = self.database.begin()
+        with no_warning():
+            self.transaction(TOKEN, "undone")
+        outer.rollback()
+        self.assertIsNone(self.row()[0])
+
     def test_in_autocommit_mode_a_release_waits_for_nothing(self):
         self.database = self.database.execution_options(isolation_level="AUTOCOMMIT")
         locks = InMemoryCluster().connect()
@@ -314,7 +327,7 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
             thread.submit(request, first).result()
             token = locks.get("a").holders[0].token
             later = thread.submit(request, second)
-            until(lambda: locks._process().longest_wait() > 0.05)
+            until(lambda: locks._process().waits())
             self.assertTrue(locks.check("a", token))
             first.commit()
             later.result(30)
@@ -378,9 +391,6 @@ if HAS_NEW_DRIVERS:
         def connect(self):
             return psycopg.connect(URL, row_factory=psycopg.rows.scalar_row)
 
-        # psycopg itself forbids a commit in a block.
-        test_a_write_after_a_commit_in_the_block_is_still_fenced = None
-
         def test_a_pipeline_gets_the_right_results(self):
             with self.database.pipeline():
                 self.transaction(TOKEN, "stored")
@@ -404,9 +414,11 @@ if HAS_NEW_DRIVERS:
                 self.assertRaisesRegex(InvalidArgument, "synchronous", aio.fenced_transaction, self.database, 1, "a")
                 async with await psycopg.AsyncConnection.connect(URL) as database:
                     await database.execute("SELECT 1")
-                    with self.assertWarnsRegex(RuntimeWarning, "has only read"):
+                    with self.assertWarnsRegex(RuntimeWarning, "does not commit"):
                         async with aio.fenced_transaction(database, TOKEN, self.id()):
                             await aio.fenced_update(database, TOKEN, TABLE, add={"stock": 1}, where={"id": 1})
+                    self.assertEqual(self.row()[1], 5)
+                    await database.commit()
                     self.assertEqual(self.row(), ("10", 6, TOKEN))
                     with self.assertRaises(StaleToken):
                         await aio.present(database, TOKEN - 1, self.id())

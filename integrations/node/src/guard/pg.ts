@@ -154,7 +154,10 @@ export async function withNestedTransactions<T>(link: Link, work: () => T | Prom
   if (!states.has(client as Client) || nesting.has(client)) return work();
   const [query, wasOwn, open] = [client.query!, Object.hasOwn(client, "query"), [] as string[]];
   function translate(text: string): string {
-    const verb = /^\s*(begin|start transaction|commit|rollback)[\s;]*$/i.exec(text)?.[1]?.toLowerCase();
+    if (/^\s*(begin|start)\b[^;]*\b(isolation|read|deferrable)\b/i.test(text)) {
+      throw new UsageError("a transaction inside a fenced one cannot have options; give them to the outer transaction");
+    }
+    const verb = /^\s*(begin|start|commit|rollback)(\s+(work|transaction))?[\s;]*$/i.exec(text)?.[1]?.toLowerCase();
     if (verb === "commit") return open.length > 0 ? `RELEASE SAVEPOINT ${open.pop()}` : text;
     if (verb === "rollback") return open.length > 0 ? `ROLLBACK TO SAVEPOINT ${open.pop()}` : text;
     if (!verb) return text;

@@ -74,9 +74,9 @@ class Process(Leases):
         self.queues: dict[str, list[Acquire]] = {}
         self.open_waits = threading.Semaphore(MAX_OPEN_WAITS)
 
-    def longest_wait(self) -> float:
+    def waits(self) -> list[tuple[float, list[str]]]:
         with self.lock:
-            return now() - min((queue[0].started for queue in self.queues.values()), default=now())
+            return [(it.started, it.request.names) for queue in self.queues.values() for it in queue]
 
     def close(self) -> None:
         """Ends all waits and holds. The lock of a running block stays taken, until the block ends or it expires."""

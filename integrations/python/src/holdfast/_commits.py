@@ -48,14 +48,21 @@ class KeptLock:
 
     def watch(self) -> None:
         """Polls, because no library reports each end of a transaction after it has happened."""
-        pause, limit = _FIRST_PAUSE, min(_MAX_DELAY, self.lease.request.ttl)
+        pause = _FIRST_PAUSE
         while self.is_needed() and self.lease.is_live():
-            if now() - self._since > limit and self._leases.longest_wait() > limit:
-                self.release(f"a call of this process has waited for a lock for {limit} s")
+            if now() - self._since > _MAX_DELAY and self._has_delayed_a_call():
+                self.release(f"a call of this process has waited for a lock for {_MAX_DELAY} s")
             time.sleep(pause)
             pause = min(1.2 * pause, _MAX_PAUSE)
         loss = None if self.lease.is_live() else self.lease.loss()
         self.release(str(loss) if loss else "")
+
+    def _has_delayed_a_call(self) -> bool:
+        """A call for another lock that was waiting before, such as that of a standby, is no part of the transaction."""
+        return any(
+            now() - started > _MAX_DELAY and (started > self._since or set(names) & set(self.lease.request.names))
+            for started, names in self._leases.waits()
+        )
 
     def release(self, cause: str = "") -> None:
         """Returns when the cluster has got the release, also if another thread sends it."""

@@ -210,9 +210,9 @@ class Leases:
         self.groups: dict[float, RenewalGroup] = {}
         self.kept = KeptLocks(self)
 
-    def longest_wait(self) -> float:
-        """Returns for how many seconds the oldest call has been waiting for a lock."""
-        return 0
+    def waits(self) -> list[tuple[float, list[str]]]:
+        """Returns the start and the names of each call that waits for locks."""
+        return []
 
     def renew(self, lease: Lease) -> None:
         shortest_ttl = 4.0 ** math.floor(math.log(lease.request.ttl, 4))

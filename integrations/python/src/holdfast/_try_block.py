@@ -1,59 +1,59 @@
 """Decides what the block of `async with locks.try_lock(name)` gets if another client holds the lock.
 
-A context manager cannot skip its block. So the block gets None only if its compiled code tests this very value before
-it uses it. Any other block gets `NotAcquired`, also one whose code this module does not recognize.
+A context manager cannot skip its block. So this module follows the compiled code of the block twice, with a lock and
+with None. The block gets None only if it tests the value, and if no work is on both paths. Any other block gets
+`NotAcquired`, also one whose code this module does not recognize.
 """
 
 from __future__ import annotations
 
 import dis
 import functools
-import inspect
 import re
+import sys
 import warnings
 from collections.abc import Iterator
 from enum import Enum, auto
 from types import CodeType, FrameType
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 # The instructions between the call of `__aenter__` and the one that takes its result.
 _AWAIT = {
     *("CLEANUP_THROW", "END_SEND", "GET_AWAITABLE", "JUMP_BACKWARD_NO_INTERRUPT", "LOAD_CONST"),
     *("NOP", "RESUME", "SEND", "SETUP_ASYNC_WITH", "YIELD_FROM", "YIELD_VALUE"),
 }
-_TESTS = "POP_JUMP", "JUMP_IF", "TO_BOOL", "UNARY_NOT", "COPY"
-_HAND_OVERS = "ASYNC_GEN_WRAP", "INTRINSIC_ASYNC_GEN_WRAP", "YIELD_VALUE"
+_YIELD = "YIELD_VALUE" if sys.version_info < (3, 11) else "ASYNC_GEN_WRAP"  # later, an await yields too
+_LOADS = "LOAD_FAST", "LOAD_DEREF", "LOAD_GLOBAL", "LOAD_NAME"
+_STORES = "STORE_FAST", "STORE_DEREF", "STORE_GLOBAL", "STORE_NAME"
+_WITH = "BEFORE_WITH", "BEFORE_ASYNC_WITH", "SETUP_WITH"
+_WORK = "GET_AWAITABLE", "GET_AITER", "STORE_ATTR", "STORE_SUBSCR", "STORE_GLOBAL", "STORE_DEREF", "DELETE_", *_WITH
+_NAMES = "LOAD_ATTR", "LOAD_METHOD", "LOAD_GLOBAL"
+_HARMLESS_CALLS = {"print", "debug", "info", "warning", "bool", "isinstance", "repr", "str"}
 
 
-class _Use(Enum):
-    TESTED_FIRST = auto()
-    TESTED_LATER = auto()
-    """A call comes before the test. It can be a line for the log, or a part of the work."""
-    HANDED_OVER = auto()
-    """The function is a wrapper, and returns or yields the value."""
-    UNTESTED = auto()
+class _Verdict(Enum):
+    SKIPS_WORK = auto()
+    HANDS_OVER = auto()
+    """The function is a wrapper that yields or returns the value, so its caller must test it."""
+    CAN_WORK = auto()
 
 
 def accepts_none(frame: FrameType) -> bool:
-    """Takes the frame that calls `__aenter__`, and warns unless the block begins with a test."""
+    """Takes the frame that calls `__aenter__`, and warns if its block could work without the lock."""
     frame = outside_contextlib(frame)
-    while (use := _use(frame.f_code, frame.f_lasti)) is _Use.HANDED_OVER and frame.f_back:
+    while (verdict := _judge(frame.f_code, frame.f_lasti)) is _Verdict.HANDS_OVER and frame.f_back:
         frame = outside_contextlib(frame.f_back)
-    if use is _Use.TESTED_FIRST:
-        return True
-    if _expects_error(frame):
-        return False
-    outcome = "what comes before it runs" if use is _Use.TESTED_LATER else "it ends with NotAcquired"
-    warnings.warn_explicit(
-        f"the block of try_lock does not begin with `if held:`, so {outcome} if another client holds the lock; begin"
-        " it with that test, or use `locks.lock(name, wait=0)`",
-        RuntimeWarning,
-        frame.f_code.co_filename,
-        frame.f_lineno,
-        frame.f_globals.get("__name__", ""),
-        frame.f_globals.setdefault("__warningregistry__", {}),
-    )
-    return use is _Use.TESTED_LATER
+    if verdict is not _Verdict.SKIPS_WORK:
+        warnings.warn_explicit(
+            "the block of try_lock could work without the lock, so it ends with NotAcquired if another client holds"
+            " it; put all its work under `if held:`, or use `locks.lock(name, wait=0)`",
+            RuntimeWarning,
+            frame.f_code.co_filename,
+            frame.f_lineno,
+            frame.f_globals.get("__name__", ""),
+            frame.f_globals.setdefault("__warningregistry__", {}),
+        )
+    return verdict is _Verdict.SKIPS_WORK
 
 
 def outside_contextlib(frame: FrameType) -> FrameType:
@@ -63,64 +63,111 @@ def outside_contextlib(frame: FrameType) -> FrameType:
     return frame
 
 
-def _expects_error(frame: FrameType | None) -> bool:
-    """Tells whether the function, or one that awaits it, catches `NotAcquired` instead of testing the result."""
-    while frame and frame.f_code.co_flags & inspect.CO_COROUTINE:
-        if "NotAcquired" in frame.f_code.co_names:
-            return True
-        frame = frame.f_back
-    return False
-
-
-@functools.lru_cache(maxsize=256)
-def _use(code: CodeType, offset: int) -> _Use:
-    steps = [it for it in _steps(code) if it.offset > offset]
-    while steps and steps[0].name in _AWAIT:
-        del steps[0]
-    if steps and steps[0].name == "RETURN_VALUE":
-        return _Use.HANDED_OVER
-    if not steps or not steps[0].name.startswith("STORE") or steps[0].name in ("STORE_ATTR", "STORE_SUBSCR"):
-        return _Use.UNTESTED
-    variable, has_called = steps[0].value, False
-    steps = [_Step(0, "", None), *steps[1:], *[_Step(0, "END", None)] * 2]
-    for before, step, first, second in zip(steps, steps[1:], steps[2:], steps[3:]):
-        if _ends_block(step, first, second) or (step.name.startswith("STORE") and step.value == variable):
-            break
-        has_called |= step.name.startswith("CALL") and not step.name.startswith("CALL_INTRINSIC")
-        if step.value != variable or not step.name.startswith(("LOAD_FAST", "LOAD_DEREF", "LOAD_GLOBAL", "LOAD_NAME")):
-            continue
-        is_compared = first.is_none and second.name in ("IS_OP", "COMPARE_OP")
-        if first.name.startswith(_TESTS) or is_compared or before.value in ("isinstance", "bool"):
-            return _Use.TESTED_LATER if has_called else _Use.TESTED_FIRST
-        if first.name in ("LOAD_ATTR", "LOAD_METHOD"):
-            break
-        if first.name in (*_HAND_OVERS, "RETURN_VALUE"):
-            return _Use.HANDED_OVER
-    return _Use.UNTESTED
-
-
-def _ends_block(step: _Step, first: _Step, second: _Step) -> bool:
-    """Recognizes the three arguments of `__aexit__`."""
-    return step.is_none and all(it.is_none or it.name == "DUP_TOP" for it in (first, second))
-
-
 class _Step(NamedTuple):
     offset: int
     name: str
-    value: object
+    value: Any
 
     @property
     def is_none(self) -> bool:
         return self.name == "LOAD_CONST" and self.value is None
 
+    @property
+    def is_call(self) -> bool:
+        return self.name.startswith("CALL") and "INTRINSIC" not in self.name
+
 
 def _steps(code: CodeType) -> Iterator[_Step]:
-    """Yields the instructions in one form for all versions of Python, some of which join two or call an intrinsic."""
+    """Yields the instructions in one form for all versions of Python."""
     for it in dis.get_instructions(code):
         if it.opname.count("_FAST") == 2:
             names = re.findall("(?:LOAD|STORE)_FAST", it.opname)
             yield from (_Step(it.offset, name, value) for name, value in zip(names, it.argval))
-        elif it.argrepr == "INTRINSIC_ASYNC_GEN_WRAP":
-            yield _Step(it.offset, it.argrepr, None)
-        elif it.opname not in ("EXTENDED_ARG", "PUSH_NULL"):
+        elif it.opname == "LOAD_SPECIAL" and "enter" in it.argrepr:
+            yield _Step(it.offset, "BEFORE_WITH", None)
+        elif it.opname == "LOAD_ASSERTION_ERROR" or it.argrepr == "AssertionError":
+            yield _Step(it.offset, "ASSERT", None)
+        elif it.opname == _YIELD or it.argrepr == "INTRINSIC_ASYNC_GEN_WRAP":
+            yield _Step(it.offset, "YIELD", None)
+        elif it.opname not in ("EXTENDED_ARG", "PUSH_NULL", "NOT_TAKEN"):
             yield _Step(it.offset, it.opname, it.argval)
+
+
+@functools.lru_cache(maxsize=256)
+def _judge(code: CodeType, offset: int) -> _Verdict:
+    steps = [*_steps(code), *[_Step(len(code.co_code), "RETURN_VALUE", None)] * 4]
+    start = next(i for i, it in enumerate(steps) if it.offset > offset and it.name not in _AWAIT)
+    if steps[start].name == "RETURN_VALUE":
+        return _Verdict.HANDS_OVER
+    without, holding = _Path(steps, start, False), _Path(steps, start, True)
+    shared = without.visited & holding.visited
+    calls = sum(steps[i].is_call for i in shared)
+    harmless = sum(steps[i].name in _NAMES and steps[i].value in _HARMLESS_CALLS for i in shared)
+    if without.fails or calls > harmless or any(steps[i].name.startswith(_WORK) for i in shared):
+        return _Verdict.CAN_WORK
+    yields = {i for i in shared if steps[i].name == "YIELD"}
+    if yields:
+        return _Verdict.HANDS_OVER if yields <= without.hand_overs else _Verdict.CAN_WORK
+    return _Verdict.SKIPS_WORK if without.has_tested else _Verdict.CAN_WORK
+
+
+class _Path:
+    """The steps that can run with a lock, or without one up to the end of the block."""
+
+    def __init__(self, steps: list[_Step], start: int, is_held: bool) -> None:
+        self.visited: set[int] = set()
+        self.hand_overs: set[int] = set()
+        self.has_tested = self.fails = False
+        self._steps, self._is_held = steps, is_held
+        is_copied = steps[start].name in ("COPY", "DUP_TOP")
+        store = steps[start + is_copied]
+        self._variable = store.value if store.name.startswith(_STORES) else None
+        # Each entry has a step, the truth of the top of the stack if that depends on the lock, and the inner blocks.
+        todo: list[tuple[int, bool | None, int]] = [(start, is_held, 0)]
+        if self._variable:
+            todo = [(start + is_copied + 1, is_held if is_copied else None, 0)]
+        seen = set()
+        while todo:
+            state = todo.pop()
+            if state not in seen and state[2] < len(steps):
+                seen.add(state)
+                todo += self._follow(*state)
+
+    def _follow(self, i: int, top: bool | None, depth: int) -> list[tuple[int, bool | None, int]]:
+        step, first, second = self._steps[i : i + 3]
+        if step.is_none and all(it.is_none or it.name == "DUP_TOP" for it in (first, second)):  # a call of `__aexit__`
+            return [(i + 3, None, max(0, depth - 1))] if depth or self._is_held else []
+        self.visited.add(i)
+        if step.name.startswith(_LOADS) and step.value == self._variable:
+            self.fails |= first.name in ("LOAD_ATTR", "LOAD_METHOD")
+            if self._steps[i - 1].value in ("isinstance", "bool"):
+                self.has_tested, i = True, next(k for k in range(i, len(self._steps)) if self._steps[k].is_call)
+                self.visited.add(i)
+            return [(i + 1, self._is_held, depth)]
+        if step.name.startswith(_STORES) and step.value == self._variable:
+            self.fails |= not self._is_held
+            return []
+        if top is not None and step.is_none and first.name in ("IS_OP", "COMPARE_OP"):
+            self.has_tested = True
+            return [(i + 2, top == (first.value in (1, "!=")), depth)]
+        if top is not None and step.name in ("TO_BOOL", "COPY", "DUP_TOP", "UNARY_NOT"):
+            return [(i + 1, top != (step.name == "UNARY_NOT"), depth)]
+        if step.name == "YIELD" and top is self._is_held:
+            self.hand_overs.add(i)
+        self.fails |= step.name == "ASSERT"
+        return [(k, None, depth + (step.name in _WITH)) for k in self._next(i, top)]
+
+    def _next(self, i: int, top: bool | None) -> list[int]:
+        step = self._steps[i]
+        is_exit = step.value == "exit" and self._steps[i - 1].value == "sys"
+        if step.name.startswith(("RETURN_", "RAISE", "RERAISE")) or is_exit:
+            return []
+        if "JUMP" not in step.name and step.name not in ("FOR_ITER", "SEND"):
+            return [i + 1]
+        target = next(k for k, it in enumerate(self._steps) if it.offset >= step.value)
+        if step.name.startswith("JUMP") and "_IF_" not in step.name:
+            return [target]
+        if top is None or "_IF_" not in step.name:
+            return [i + 1, target]
+        self.has_tested = True
+        return [target if top == ("IF_TRUE" in step.name or "IF_NOT_NONE" in step.name) else i + 1]

@@ -49,6 +49,7 @@ class Handle:
         self.database, self.dialect = database, dialect
         self.given = database
         """The object that the program has passed, which can be a proxy."""
+        self.commits_reads = True
 
     def run(self, steps: Steps) -> None:
         try:
@@ -118,7 +119,9 @@ class _Psycopg2(Handle):
             stack.enter_context(self.database)
         except sys.modules["psycopg2"].ProgrammingError:  # the only sign that the program is in `with connection:`
             return False
-        return takes_implicit(has_written=False) if is_open else True
+        if not is_open and not self.database.autocommit:
+            stack.close()  # so that the block can use `with connection:` itself
+        return takes_implicit(True) if is_open else True
 
 
 class _Psycopg(Handle):
@@ -132,13 +135,13 @@ class _Psycopg(Handle):
 
     @contextmanager
     def transaction(self) -> Iterator[bool]:
-        with one_worker(self.database):
-            is_own = not has_transaction(self.database)
-            if is_implicit_in_psycopg(self.database) and takes_implicit(self._has_written()):
-                is_own, block = True, self._committing()
-            else:
-                block = self.database.transaction()
-            with block:
+        database = self.database
+        with one_worker(database) as is_nested:
+            is_own = not is_nested and not has_transaction(database)
+            if not is_nested and is_implicit_in_psycopg(database):
+                is_own = takes_implicit(not self._has_written())
+            # A block of psycopg forbids `rollback()`, so it is only used where it is needed.
+            with self._committing() if is_own and not database.autocommit else database.transaction():
                 yield is_own
 
 
@@ -203,7 +206,9 @@ class _SqlAlchemyConnection(Handle):
             return True
         # A `Connection` of version 1.4 has no `commit`, and begins no transaction by itself.
         is_explicit = self.database._trans_context_manager or not hasattr(self.database, "commit")
-        return not is_explicit and not self.database.in_nested_transaction() and takes_implicit(self._has_written())
+        if is_explicit or self.database.in_nested_transaction() or _is_variable(self.database.get_transaction()):
+            return False
+        return takes_implicit(self.commits_reads and not self._has_written())
 
     def _committing(self) -> Any:
         return super()._committing() if hasattr(self.database, "commit") else self.database.begin()
@@ -232,17 +237,24 @@ class _SqlAlchemyConnection(Handle):
 
 
 def _is_used_by_caller(given: Callable[[], Any], database: Callable[[], Any]) -> bool:
-    """Tells whether a running function has the session as a variable, or as an attribute of its object."""
     handle = given()
     if hasattr(handle, "session_factory"):
         session = handle.registry() if handle.registry.has() else None
         return session is not None and getattr(session, "sync_session", session) is database()
+    return handle is not None and _is_variable(handle)
+
+
+def _is_variable(value: object) -> bool:
+    """Tells whether a running function of the program has the value as a variable, or as an attribute of its object."""
     frame: FrameType | None = sys._getframe(1)
-    while frame and handle is not None:
+    while frame:
+        if frame.f_globals is globals():
+            frame = frame.f_back
+            continue
         variables = list(frame.f_locals.values())
         with suppress(AttributeError, KeyError):
             variables += object.__getattribute__(frame.f_locals["self"], "__dict__").values()
-        if any(it is handle for it in variables):
+        if any(it is value for it in variables):
             return True
         frame = frame.f_back
     return False
@@ -259,7 +271,10 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
         origin = getattr(session.get_transaction(), "origin", None)  # since version 2.0
         if session._trans_context_manager or session.in_nested_transaction() or (origin and origin.name == "BEGIN"):
             return False
-        return takes_implicit(bool(session.new or session.dirty or session.deleted) or self._has_written())
+        if _is_variable(session.get_transaction()):
+            return False
+        has_changes = session.new or session.dirty or session.deleted
+        return takes_implicit(self.commits_reads and not has_changes and not self._has_written())
 
     def _after_transaction(self, fence: Fence) -> None:
         session = self.database
@@ -278,21 +293,19 @@ def _release_after_commit(fence: Fence) -> None:
         fence.lease.leases.kept.release_finished(fence.token)
 
 
-def takes_implicit(has_written: bool) -> bool:
-    """Decides on a transaction that a library has begun by itself, at an earlier statement of the program.
+def takes_implicit(is_taken: bool) -> bool:
+    """Warns of a transaction that a library has begun by itself, at an earlier statement of the program.
 
-    After reads, programs rely on the commit by the guard. Earlier writes belong to a transaction of the program.
+    After mere reads, synchronous programs rely on the commit by the guard. Otherwise the program must commit.
     """
-    outcome = (
-        "has written, so the block does not commit it" if has_written else "has only read, so the block commits it"
-    )
+    outcome = "It has only read, so the block commits it" if is_taken else "The block does not commit it"
     warnings.warn(
-        f"fenced_transaction has found a transaction that no block has begun. It {outcome}. End that transaction"
+        f"fenced_transaction has found a transaction that no block has begun. {outcome}. End that transaction"
         " first, or begin it with a block such as `with session.begin():`, which then decides on the commit",
         RuntimeWarning,
         stacklevel=_level_of_program(),
     )
-    return not has_written
+    return is_taken
 
 
 def _level_of_program() -> int:

@@ -15,7 +15,6 @@ from .._errors import InvalidArgument, RowMissing, StaleToken
 from .._held import HeldState
 from ._drivers import has_transaction, packages_of
 from ._handles import (
-    HAS_WRITTEN,
     describe,
     handle_of,
     is_async,
@@ -109,8 +108,11 @@ class _Asyncpg:
             return Result(0, [list(it.values()) for it in await self.database.fetch(query.sql, *query.parameters)])
         return Result(int((await self.database.execute(query.sql, *query.parameters)).split()[-1]), [])
 
+    def transaction(self) -> AbstractAsyncContextManager[bool]:
+        return self._block()
+
     @asynccontextmanager
-    async def transaction(self) -> AsyncIterator[bool]:
+    async def _block(self) -> AsyncIterator[bool]:
         is_own = not has_transaction(self.database)
         with one_worker(self.database):
             async with self.database.transaction():
@@ -131,20 +133,10 @@ class _Psycopg(_Asyncpg):
                 await cursor.execute(query.sql, query.parameters)
             return Result(cursor.rowcount, [list(it) for it in await cursor.fetchall()] if query.has_rows else [])
 
-    @asynccontextmanager
-    async def transaction(self) -> AsyncIterator[bool]:
-        database = self.database
-        if not (is_implicit_in_psycopg(database) and takes_implicit((await self.execute(HAS_WRITTEN)).rows[0][0])):
-            async with super().transaction() as is_own:
-                yield is_own
-            return
-        try:
-            async with super().transaction():
-                yield True
-        except BaseException:
-            await database.rollback()
-            raise
-        await database.commit()
+    def transaction(self) -> AbstractAsyncContextManager[bool]:
+        if is_implicit_in_psycopg(self.database):
+            takes_implicit(False)
+        return super().transaction()
 
 
 class _SqlAlchemy:
@@ -153,7 +145,7 @@ class _SqlAlchemy:
     def __init__(self, given: Any) -> None:
         self._database = database = given() if hasattr(given, "session_factory") else given
         self._handle = handle_of(getattr(database, "sync_session", None) or database.sync_connection)
-        self._handle.given, self.dialect = given, self._handle.dialect
+        self._handle.given, self._handle.commits_reads, self.dialect = given, False, self._handle.dialect
 
     async def run(self, steps: Steps) -> None:
         await self._database.run_sync(lambda _: self._handle.run(steps))
