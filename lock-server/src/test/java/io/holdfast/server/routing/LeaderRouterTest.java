@@ -28,6 +28,7 @@ import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.NoAnswerException.Why;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter.Operation;
+import io.holdfast.statemachine.port.Ports;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.AcquireResponse;
 import io.holdfast.v1.CallAnswers;
@@ -526,7 +527,7 @@ class LeaderRouterTest {
     }
 
     private TestDoor door(String nodeId, GrpcConfig config) {
-        TestDoor door = new TestDoor(nodeId, config, 0);
+        TestDoor door = new TestDoor(nodeId, config, Ports.free());
         doors.add(door);
         return door;
     }
