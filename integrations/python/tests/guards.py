@@ -335,6 +335,13 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
                 ThreadPoolExecutor(1).submit(request, second).result(30)
             self.assertIn("takes it again", logs.output[0])
 
+    def test_a_transaction_does_not_commit_an_earlier_truncation(self):
+        self.database.execute(sqlalchemy.text("TRUNCATE " + QUOTED.replace(":", r"\:")))
+        with self.assertWarnsRegex(RuntimeWarning, "does not commit"), fenced_transaction(self.database, 1, self.id()):
+            pass
+        self.database.rollback()
+        self.assertEqual(self.row()[1], 5)
+
     def test_an_engine_is_refused(self):
         with self.assertRaisesRegex(InvalidArgument, "Take a connection"):
             fenced_update(self.database.get_bind(), TOKEN, TABLE, where={"id": 1})

@@ -26,6 +26,11 @@ export class Fence {
     throw new HoldEnded(`the write to ${resource} was refused: ${message}`, this.token);
   }
 
+  /** Like `check`, but accepts a lock that the program has released, and that is kept for this commit. */
+  checkBeforeCommit(resource: string): void {
+    if (!this.#lease?.isLive()) this.check(resource);
+  }
+
   /** Checks the hold and sends a write. If it is accepted, the lock lasts until the end of its transaction. */
   async write<T>(link: Link, resource: string, send: () => Promise<T>, isAccepted: (result: T) => boolean): Promise<T> {
     if (this.#lease && !link.onEnd && (await link.isInTransaction())) {

@@ -57,7 +57,7 @@ export async function fencedTransaction<T>(
     link.onEnd?.(() => (block.hasEnded = true));
     const result = checkResult(await withNestedTransactions(link, () => work(handle as never)));
     await checkStillOpen(link, block);
-    if (isOwn) presentation.check();
+    if (isOwn) presentation.checkBeforeCommit();
     return result;
   }
 
@@ -106,6 +106,10 @@ class Presentation {
 
   check(): void {
     this.#fence.check(this.#resources.join(", "));
+  }
+
+  checkBeforeCommit(): void {
+    this.#fence.checkBeforeCommit(this.#resources.join(", "));
   }
 
   async send(link: Link): Promise<void> {

@@ -1,8 +1,8 @@
 """Decides what the block of `async with locks.try_lock(name)` gets if another client holds the lock.
 
-A context manager cannot skip its block. So this module follows the compiled code of the block twice, with a lock and
-with None. The block gets None only if it tests the value, and if no work is on both paths. Any other block gets
-`NotAcquired`, also one whose code this module does not recognize.
+A context manager cannot skip its block. So the block gets None only if it tests the value, and if each instruction
+that runs both with and without the lock is on a short list: tests, local variables and lines for the log. Anything
+else means `NotAcquired`, also an instruction of a later Python, or a `try` or `with` around the test.
 """
 
 from __future__ import annotations
@@ -24,11 +24,16 @@ _AWAIT = {
 }
 _YIELD = "YIELD_VALUE" if sys.version_info < (3, 11) else "ASYNC_GEN_WRAP"  # later, an await yields too
 _LOADS = "LOAD_FAST", "LOAD_DEREF", "LOAD_GLOBAL", "LOAD_NAME"
+_ATTRIBUTES = "LOAD_ATTR", "LOAD_METHOD"
 _STORES = "STORE_FAST", "STORE_DEREF", "STORE_GLOBAL", "STORE_NAME"
 _WITH = "BEFORE_WITH", "BEFORE_ASYNC_WITH", "SETUP_WITH"
-_WORK = "GET_AWAITABLE", "GET_AITER", "STORE_ATTR", "STORE_SUBSCR", "STORE_GLOBAL", "STORE_DEREF", "DELETE_", *_WITH
-_NAMES = "LOAD_ATTR", "LOAD_METHOD", "LOAD_GLOBAL"
-_HARMLESS_CALLS = {"print", "debug", "info", "warning", "bool", "isinstance", "repr", "str"}
+_VALUES = "LOAD_", "FORMAT_", "CONVERT_VALUE", "BUILD_STRING", "PRECALL"
+_WITHOUT_EFFECT = (
+    *_VALUES,
+    *("STORE_FAST", "POP_", "JUMP_", "TO_BOOL", "UNARY_NOT", "IS_OP", "COMPARE_OP", "COPY", "DUP_TOP", "SWAP", "ROT_"),
+    *("NOP", "RESUME", "RETURN_", "YIELD"),
+)
+_LOG_FUNCTION = re.compile(r"print|.*log.*\.(debug|info|warning)", re.IGNORECASE)
 
 
 class _Verdict(Enum):
@@ -67,48 +72,72 @@ class _Step(NamedTuple):
     offset: int
     name: str
     value: Any
+    handler: int | None = None
+    """The offset at which an exception continues, since Python 3.11. Earlier, a `SETUP_` instruction names it."""
 
     @property
     def is_none(self) -> bool:
         return self.name == "LOAD_CONST" and self.value is None
 
-    @property
-    def is_call(self) -> bool:
-        return self.name.startswith("CALL") and "INTRINSIC" not in self.name
-
 
 def _steps(code: CodeType) -> Iterator[_Step]:
     """Yields the instructions in one form for all versions of Python."""
-    for it in dis.get_instructions(code):
+    bytecode = dis.Bytecode(code)
+    for it in bytecode:
+        entries = getattr(bytecode, "exception_entries", ())
+        handler = next((entry.target for entry in entries if entry.start <= it.offset < entry.end), None)
+        parts = [(it.opname, it.argval)]
         if it.opname.count("_FAST") == 2:
-            names = re.findall("(?:LOAD|STORE)_FAST", it.opname)
-            yield from (_Step(it.offset, name, value) for name, value in zip(names, it.argval))
+            parts = list(zip(re.findall("(?:LOAD|STORE)_FAST", it.opname), it.argval))
         elif it.opname == "LOAD_SPECIAL" and "enter" in it.argrepr:
-            yield _Step(it.offset, "BEFORE_WITH", None)
+            parts = [("BEFORE_WITH", None)]
         elif it.opname == "LOAD_ASSERTION_ERROR" or it.argrepr == "AssertionError":
-            yield _Step(it.offset, "ASSERT", None)
+            parts = [("ASSERT", None)]
         elif it.opname == _YIELD or it.argrepr == "INTRINSIC_ASYNC_GEN_WRAP":
-            yield _Step(it.offset, "YIELD", None)
-        elif it.opname not in ("EXTENDED_ARG", "PUSH_NULL", "NOT_TAKEN"):
-            yield _Step(it.offset, it.opname, it.argval)
+            parts = [("YIELD", None)]
+        if it.opname not in ("EXTENDED_ARG", "PUSH_NULL", "NOT_TAKEN"):
+            yield from (_Step(it.offset, name, value, handler) for name, value in parts)
 
 
 @functools.lru_cache(maxsize=256)
 def _judge(code: CodeType, offset: int) -> _Verdict:
-    steps = [*_steps(code), *[_Step(len(code.co_code), "RETURN_VALUE", None)] * 4]
+    steps = [*_steps(code), *[_Step(len(code.co_code), "RETURN_VALUE", None)] * 5]
     start = next(i for i, it in enumerate(steps) if it.offset > offset and it.name not in _AWAIT)
     if steps[start].name == "RETURN_VALUE":
         return _Verdict.HANDS_OVER
     without, holding = _Path(steps, start, False), _Path(steps, start, True)
     shared = without.visited & holding.visited
-    calls = sum(steps[i].is_call for i in shared)
-    harmless = sum(steps[i].name in _NAMES and steps[i].value in _HARMLESS_CALLS for i in shared)
-    if without.fails or calls > harmless or any(steps[i].name.startswith(_WORK) for i in shared):
-        return _Verdict.CAN_WORK
+    for i in shared:
+        is_listed = steps[i].name.startswith(_WITHOUT_EFFECT) or _LOG_FUNCTION.fullmatch(_called_name(steps, i))
+        if not is_listed or without.is_in_inner_try(i):
+            return _Verdict.CAN_WORK
     yields = {i for i in shared if steps[i].name == "YIELD"}
-    if yields:
-        return _Verdict.HANDS_OVER if yields <= without.hand_overs else _Verdict.CAN_WORK
-    return _Verdict.SKIPS_WORK if without.has_tested else _Verdict.CAN_WORK
+    if without.fails or not yields <= without.hand_overs:
+        return _Verdict.CAN_WORK
+    return _Verdict.HANDS_OVER if yields else _Verdict.SKIPS_WORK if without.has_tested else _Verdict.CAN_WORK
+
+
+def _called_name(steps: list[_Step], call: int) -> str:
+    """Returns the function of a whole statement such as `log.debug("got %s", held)`, whose arguments call nothing."""
+    if steps[call].name not in ("CALL", "CALL_FUNCTION", "CALL_METHOD") or steps[call + 1].name != "POP_TOP":
+        return ""
+    first = call
+    while steps[first - 1].name.startswith(_VALUES):
+        first -= 1
+    names = [steps[first].value]
+    while steps[first + len(names)].name in _ATTRIBUTES:
+        names.append(steps[first + len(names)].value)
+    begins_statement = steps[first - 1].name.startswith(("POP_", "STORE_", "JUMP_", "NOP", "RETURN_", "RERAISE"))
+    return ".".join(map(str, names)) if begins_statement else ""
+
+
+class _State(NamedTuple):
+    step: int
+    top: bool | None = None
+    """The truth of the top of the stack, if the lock decides it."""
+    inner_blocks: int = 0
+    is_replaced: bool = False
+    """Whether the variable has another value now."""
 
 
 class _Path:
@@ -118,56 +147,76 @@ class _Path:
         self.visited: set[int] = set()
         self.hand_overs: set[int] = set()
         self.has_tested = self.fails = False
-        self._steps, self._is_held = steps, is_held
+        self._steps, self._is_held, self._start = steps, is_held, start
         is_copied = steps[start].name in ("COPY", "DUP_TOP")
         store = steps[start + is_copied]
         self._variable = store.value if store.name.startswith(_STORES) else None
-        # Each entry has a step, the truth of the top of the stack if that depends on the lock, and the inner blocks.
-        todo: list[tuple[int, bool | None, int]] = [(start, is_held, 0)]
+        todo, seen = [_State(start, is_held)], set()
         if self._variable:
-            todo = [(start + is_copied + 1, is_held if is_copied else None, 0)]
-        seen = set()
+            todo = [_State(start + is_copied + 1, is_held if is_copied else None)]
         while todo:
             state = todo.pop()
-            if state not in seen and state[2] < len(steps):
+            if state not in seen and state.inner_blocks < 20:
                 seen.add(state)
-                todo += self._follow(*state)
+                todo += self._follow(state)
 
-    def _follow(self, i: int, top: bool | None, depth: int) -> list[tuple[int, bool | None, int]]:
-        step, first, second = self._steps[i : i + 3]
-        if step.is_none and all(it.is_none or it.name == "DUP_TOP" for it in (first, second)):  # a call of `__aexit__`
-            return [(i + 3, None, max(0, depth - 1))] if depth or self._is_held else []
+    def is_in_inner_try(self, i: int) -> bool:
+        return self._steps[i].handler not in (self._steps[self._start].handler, None) and not self._leaves_block(i)
+
+    def _leaves_block(self, i: int) -> bool:
+        """A `return` or `continue` has left the block before it calls `__aexit__`."""
+        while self._steps[i].name.startswith(("SWAP", "NOP", "LOAD_")) and not self._is_exit_call(i):
+            i += 1
+        return self._is_exit_call(i)
+
+    def _is_exit_call(self, i: int) -> bool:
+        before, step, first, second = self._steps[i - 1 : i + 3]
+        has_arguments = step.is_none and all(it.is_none or it.name == "DUP_TOP" for it in (first, second))
+        return has_arguments and not before.name.startswith("LOAD_")
+
+    def _follow(self, state: _State) -> list[_State]:
+        i, top, depth, is_replaced = state
+        step, first = self._steps[i : i + 2]
+        after = _State(i + 1, None, depth, is_replaced)
+        if self._is_exit_call(i) or step.name == "WITH_EXCEPT_START":
+            return [after._replace(inner_blocks=max(0, depth - 1))] if depth or self._is_held else []
+        if i == self._start and self.visited:
+            return []  # a loop acquires again
         self.visited.add(i)
-        if step.name.startswith(_LOADS) and step.value == self._variable:
-            self.fails |= first.name in ("LOAD_ATTR", "LOAD_METHOD")
+        is_variable = step.value == self._variable and not is_replaced
+        if is_variable and step.name.startswith(_LOADS):
+            self.fails |= first.name in _ATTRIBUTES
             if self._steps[i - 1].value in ("isinstance", "bool"):
-                self.has_tested, i = True, next(k for k in range(i, len(self._steps)) if self._steps[k].is_call)
-                self.visited.add(i)
-            return [(i + 1, self._is_held, depth)]
-        if step.name.startswith(_STORES) and step.value == self._variable:
-            self.fails |= not self._is_held
-            return []
+                self.has_tested = True
+                i = next(k for k in range(i, len(self._steps)) if self._steps[k].name.startswith("CALL"))
+            return [after._replace(step=i + 1, top=self._is_held)]
         if top is not None and step.is_none and first.name in ("IS_OP", "COMPARE_OP"):
             self.has_tested = True
-            return [(i + 2, top == (first.value in (1, "!=")), depth)]
+            return [after._replace(step=i + 2, top=top == (first.value in (1, "!=")))]
         if top is not None and step.name in ("TO_BOOL", "COPY", "DUP_TOP", "UNARY_NOT"):
-            return [(i + 1, top != (step.name == "UNARY_NOT"), depth)]
+            return [after._replace(top=top != (step.name == "UNARY_NOT"))]
         if step.name == "YIELD" and top is self._is_held:
             self.hand_overs.add(i)
-        self.fails |= step.name == "ASSERT"
-        return [(k, None, depth + (step.name in _WITH)) for k in self._next(i, top)]
+        is_replaced |= is_variable and step.name.startswith(_STORES)
+        states = [_State(k, None, depth + (step.name in _WITH), is_replaced) for k in self._next(i, top)]
+        if step.handler is not None and self.is_in_inner_try(i):
+            states.append(after._replace(step=self._at(step.handler)))
+        return states
 
     def _next(self, i: int, top: bool | None) -> list[int]:
         step = self._steps[i]
-        is_exit = step.value == "exit" and self._steps[i - 1].value == "sys"
-        if step.name.startswith(("RETURN_", "RAISE", "RERAISE")) or is_exit:
+        if step.name.startswith(("RETURN_", "RAISE", "RERAISE")) or _called_name(self._steps, i) == "sys.exit":
             return []
-        if "JUMP" not in step.name and step.name not in ("FOR_ITER", "SEND"):
+        if "JUMP" not in step.name and not step.name.startswith(("FOR_ITER", "SEND", "SETUP_")):
             return [i + 1]
-        target = next(k for k, it in enumerate(self._steps) if it.offset >= step.value)
+        target = self._at(step.value)
         if step.name.startswith("JUMP") and "_IF_" not in step.name:
             return [target]
         if top is None or "_IF_" not in step.name:
             return [i + 1, target]
-        self.has_tested = True
-        return [target if top == ("IF_TRUE" in step.name or "IF_NOT_NONE" in step.name) else i + 1]
+        taken = target if top == ("IF_TRUE" in step.name or "IF_NOT_NONE" in step.name) else i + 1
+        self.has_tested, self.fails = True, self.fails or self._steps[taken].name == "ASSERT"
+        return [taken]
+
+    def _at(self, offset: int) -> int:
+        return next(i for i, it in enumerate(self._steps) if it.offset >= offset)

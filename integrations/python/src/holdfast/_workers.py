@@ -56,8 +56,11 @@ def _has_child_process() -> bool:
         started = [it for it in gc.get_objects() if type(it) is subprocess.Popen]
         return bool(multiprocessing.active_children()) or any(it.poll() is None for it in started)
     try:
-        while os.waitpid(-1, os.WNOHANG)[0]:
-            pass  # this one has ended
+        if hasattr(os, "waitid"):  # it leaves the exit code for the program, so an ended child counts too
+            os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
+        else:
+            while os.waitpid(-1, os.WNOHANG)[0]:
+                pass  # this one has ended
     except ChildProcessError:
         return False
     return True

@@ -12,7 +12,7 @@ from typing import Any
 
 from .._errors import RowMissing, StaleToken
 from .._held import HeldState
-from ._handles import Database, Handle, handle_of
+from ._handles import Database, Handle, handle_of, keeping_lock
 from ._rules import Block, Fence, Update
 
 __all__ = ["Database", "RowMissing", "StaleToken", "fenced_transaction", "fenced_update", "present"]
@@ -67,7 +67,7 @@ def fenced_transaction(
 @contextmanager
 def _transaction(handle: Handle, fence: Fence, resources: list[str], once: bool) -> Iterator[None]:
     fence.check()
-    with handle.transaction() as is_own:
+    with keeping_lock(fence, resources[0]), handle.transaction() as is_own:
         handle.run(fence.present(handle.dialect, resources, once))
         yield
         if handle.can_commit():

@@ -36,7 +36,8 @@ Database = Union[_WithCursor, _WithSavepoints, _DjangoProxy]
 # `SELECT … FOR UPDATE` and `nextval` also assign a transaction id, but take no such lock on a table.
 HAS_WRITTEN = Query(
     "SELECT txid_current_if_assigned() IS NOT NULL AND EXISTS (SELECT 1 FROM pg_locks JOIN pg_class ON oid = relation"
-    " WHERE pid = pg_backend_pid() AND mode = 'RowExclusiveLock' AND relkind IN ('r', 'p', 'f'))"
+    " WHERE pid = pg_backend_pid() AND mode NOT IN ('AccessShareLock', 'RowShareLock')"
+    " AND relkind IN ('r', 'p', 'f'))"
 )
 
 _blocks: dict[int, Worker] = {}  # the running fenced transactions, by the id of their connection
@@ -273,7 +274,7 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
             return False
         if _is_variable(session.get_transaction()):
             return False
-        has_changes = session.new or session.dirty or session.deleted
+        has_changes = session.new or session.deleted or any(map(session.is_modified, session.dirty))
         return takes_implicit(self.commits_reads and not has_changes and not self._has_written())
 
     def _after_transaction(self, fence: Fence) -> None:
@@ -327,6 +328,18 @@ def one_worker(connection: object) -> Iterator[bool]:
     finally:
         if not is_nested:
             del _blocks[key]
+
+
+@contextmanager
+def keeping_lock(fence: Fence, resource: str) -> Iterator[None]:
+    """Lets a release inside the block of a fenced transaction wait for the end of that block."""
+    is_running = True
+    add_write(fence, FencedWrite(resource, lambda: is_running, fence))
+    try:
+        yield
+    finally:
+        is_running = False
+        _release_after_commit(fence)
 
 
 def note_write(fence: Fence, resource: str, connection: Any) -> None:

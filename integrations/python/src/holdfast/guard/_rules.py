@@ -117,25 +117,29 @@ class Fence:
         return [resource] if resource else self._names
 
     def present(self, dialect: Dialect, resources: list[str], once: bool) -> Steps:
+        self.check()
         yield from self._present(dialect, resources, not once)
         if not (yield Query("SELECT current_setting('holdfast.presented', true)")).rows[0][0]:
             raise UsageError("the connection is in autocommit mode, so the token would protect nothing; switch it off")
 
     def confirm(self, dialect: Dialect, resources: list[str]) -> Steps:
         """Runs at the end of a block, which can have committed by itself."""
+        self._check_unless_released()
         try:
             yield from self._present(dialect, resources, True)
-        except HoldEnded:
-            raise
         except StaleToken as error:
             problem = f"the block has committed by itself, and token {self.token} has become stale since"
             error.args = (f"{problem}; what it has committed is stored without the guard",)
             error.may_have_happened = True
             raise
-        self.check()
+        self._check_unless_released()
+
+    def _check_unless_released(self) -> None:
+        """A lock that the program has released in the block is kept until its end."""
+        if self.lease and not self.lease.is_live() and self.lease.loss():
+            self.check()
 
     def _present(self, dialect: Dialect, resources: list[str], again: bool) -> Steps:
-        self.check()
         for name in resources:
             sql = _Statement(dialect)
             call = f"SELECT holdfast.present({sql.bind(name)}, {sql.token(self.token)}, {sql.bind(again)})"

@@ -19,6 +19,7 @@ from ._handles import (
     handle_of,
     is_async,
     is_implicit_in_psycopg,
+    keeping_lock,
     note_write,
     one_worker,
     takes_implicit,
@@ -75,10 +76,11 @@ def fenced_transaction(
 @asynccontextmanager
 async def _transaction(handle: _Handle, fence: Fence, resources: list[str], once: bool) -> AsyncIterator[None]:
     fence.check()
-    async with handle.transaction() as is_own:
-        await handle.run(fence.present(handle.dialect, resources, once))
-        yield
-        await handle.run(fence.confirm(handle.dialect, resources))
+    with keeping_lock(fence, resources[0]):
+        async with handle.transaction() as is_own:
+            await handle.run(fence.present(handle.dialect, resources, once))
+            yield
+            await handle.run(fence.confirm(handle.dialect, resources))
     if not is_own:
         await handle.keep_lock(fence, resources[0])
 

@@ -50,7 +50,11 @@ final class FencedTransaction {
             // This fails if the work has caught the error of a statement. Then a commit would silently roll back.
             PostgresFence.present(connection, resource, hold.token(), WritesPerGrant.MANY)
                     .orElseThrow();
-            hold.check();
+            if (hold.uncommittedWrites()
+                    .filter(UncommittedWrites::delaysRelease)
+                    .isEmpty()) {
+                hold.check();
+            }
             connection.commit();
             connection.setAutoCommit(true);
             return result;

@@ -20,6 +20,8 @@ public final class UncommittedWrites {
     // Guarded by this object.
     private final List<Write> writes = new ArrayList<>();
 
+    private volatile boolean delaysRelease;
+
     private record Write(OpenTransaction transaction, String resource) {}
 
     /** Creates an empty set of writes. */
@@ -54,6 +56,11 @@ public final class UncommittedWrites {
         writes.remove(write);
     }
 
+    /** {@return whether the program has released the lock, which is kept for its transactions} */
+    boolean delaysRelease() {
+        return delaysRelease;
+    }
+
     private synchronized List<Write> all() {
         return List.copyOf(writes);
     }
@@ -78,6 +85,7 @@ public final class UncommittedWrites {
      * @param action runs once, in the thread that ends the last transaction; at once if none is open
      */
     public void afterTransactions(Runnable action) {
+        delaysRelease = true;
         List<ReportingTransaction> open = reporting();
         AtomicInteger left = new AtomicInteger(open.size() + 1);
         Runnable countDown = () -> {

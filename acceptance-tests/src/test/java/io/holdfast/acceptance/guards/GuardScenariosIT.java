@@ -150,13 +150,18 @@ class GuardScenariosIT {
     }
 
     @ForEachFencedTransaction
-    void a_fenced_transaction_neither_starts_nor_commits_for_a_hold_that_has_ended(Combination guard) {
+    void a_fenced_transaction_does_not_start_for_a_released_hold_but_commits_after_a_release_in_its_block(
+            Combination guard) {
         String name = newName(guard);
 
         run(guard, lock(name, RELEASE, fenced(name, record(name)))).ends("LockLost");
-        run(guard, lock(name, fenced(name, record(name), RELEASE))).ends("LockLost");
+        Run releasing = run(guard, lock(name, fenced(name, record(name + "kept"), RELEASE, PAUSE)))
+                .awaitPause();
 
-        assertThat(servers.ledger(guard.server(), name)).isEmpty();
+        assertThat(servers.isLocked(name)).isTrue();
+        releasing.proceed().succeeds();
+        assertThat(servers.ledger(guard.server(), name)).containsExactly(name + "kept");
+        await(() -> !servers.isLocked(name));
     }
 
     @ForEachGuard
