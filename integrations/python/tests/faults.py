@@ -46,6 +46,7 @@ class Faults(unittest.TestCase):
         for code, releases, message in (
             ("held.release()", 1, ""),
             ("", 1, ""),
+            ("ended = subprocess.Popen('true'); os.waitid(os.P_PID, ended.pid, os.WEXITED | os.WNOWAIT)", 1, ""),
             ("subprocess.run('true'); locks.mutex('b', ttl=600).acquire(); locks.lease('c', ttl=600)", 2, ""),
             ("exec('def work():\\n with held: yield'); suspended = work(); next(suspended)", 0, ""),
             ("threading.Thread(target=threading.Event().wait, name='pay', daemon=True).start()", 0, "the thread pay"),

@@ -33,7 +33,7 @@ _WITHOUT_EFFECT = (
     *("STORE_FAST", "POP_", "JUMP_", "TO_BOOL", "UNARY_NOT", "IS_OP", "COMPARE_OP", "COPY", "DUP_TOP", "SWAP", "ROT_"),
     *("NOP", "RESUME", "RETURN_", "YIELD"),
 )
-_LOG_FUNCTION = re.compile(r"print|.*log.*\.(debug|info|warning)", re.IGNORECASE)
+_LOG_FUNCTION = re.compile(r"print|(.*[._])?log(ger|ging)?\.(debug|info|warning|error)", re.IGNORECASE)
 
 
 class _Verdict(Enum):
@@ -105,16 +105,23 @@ def _judge(code: CodeType, offset: int) -> _Verdict:
     start = next(i for i, it in enumerate(steps) if it.offset > offset and it.name not in _AWAIT)
     if steps[start].name == "RETURN_VALUE":
         return _Verdict.HANDS_OVER
-    without, holding = _Path(steps, start, False), _Path(steps, start, True)
+    # `async with` has no instruction for its call of `__aenter__`, or one with no arguments since Python 3.14.
+    is_statement = any(it.name in _WITH for it in steps[max(0, _last_await(steps, start) - 2) : start])
+    extent = _Extent(steps, start, is_statement)
+    without, holding = _Path(steps, start, extent, False), _Path(steps, start, extent, True)
     shared = without.visited & holding.visited
     for i in shared:
         is_listed = steps[i].name.startswith(_WITHOUT_EFFECT) or _LOG_FUNCTION.fullmatch(_called_name(steps, i))
-        if not is_listed or without.is_in_inner_try(i):
+        if not is_listed or extent.inner_handler(i) is not None:
             return _Verdict.CAN_WORK
     yields = {i for i in shared if steps[i].name == "YIELD"}
     if without.fails or not yields <= without.hand_overs:
         return _Verdict.CAN_WORK
     return _Verdict.HANDS_OVER if yields else _Verdict.SKIPS_WORK if without.has_tested else _Verdict.CAN_WORK
+
+
+def _last_await(steps: list[_Step], before: int) -> int:
+    return max((i for i in range(before) if steps[i].name == "GET_AWAITABLE"), default=0)
 
 
 def _called_name(steps: list[_Step], call: int) -> str:
@@ -131,23 +138,58 @@ def _called_name(steps: list[_Step], call: int) -> str:
     return ".".join(map(str, names)) if begins_statement else ""
 
 
+class _Extent:
+    """Knows which steps belong to the block, from the records that the interpreter itself uses for its exceptions."""
+
+    def __init__(self, steps: list[_Step], start: int, is_statement: bool) -> None:
+        self._steps, self._own = steps, steps[start].handler
+        self._is_statement = is_statement
+
+    def at(self, offset: int) -> int:
+        return next(i for i, it in enumerate(self._steps) if it.offset >= offset)
+
+    def ends_at(self, i: int, inner_blocks: int) -> bool:
+        """The lock of an exit stack lasts for an unknown time, so all the rest of the function counts."""
+        step = self._steps[i]
+        if not self._is_statement or sys.version_info < (3, 11):
+            return self._is_statement and step.name == "POP_BLOCK" and not inner_blocks
+        # Python also leaves out some instructions in the middle of a block, which cannot fail.
+        while self._steps[i].name.startswith(("SWAP", "NOP", "POP_TOP", "POP_EXCEPT")) and not self._is_inside(i):
+            i += 1
+        return not self._is_inside(i) and all(it.is_none for it in self._steps[i : i + 3])
+
+    def _is_inside(self, i: int) -> bool:
+        handler = self._steps[i].handler
+        return handler is not None and (handler == self._own or self._is_inside(self.at(handler)))
+
+    def inner_handler(self, i: int) -> int | None:
+        """Returns the step that handles an exception, if that does not end the block."""
+        step = self._steps[i]
+        if step.handler == self._own:
+            is_inner = not self._is_statement and step.name.startswith("RAISE")
+        else:
+            is_inner = self._is_inside(i)
+        return self.at(step.handler) if is_inner and step.handler is not None else None
+
+
 class _State(NamedTuple):
     step: int
     top: bool | None = None
     """The truth of the top of the stack, if the lock decides it."""
     inner_blocks: int = 0
+    """Before Python 3.11, the number of `try` and `with` statements that have begun."""
     is_replaced: bool = False
     """Whether the variable has another value now."""
 
 
 class _Path:
-    """The steps that can run with a lock, or without one up to the end of the block."""
+    """The steps of the block that can run with a lock, or without one."""
 
-    def __init__(self, steps: list[_Step], start: int, is_held: bool) -> None:
+    def __init__(self, steps: list[_Step], start: int, extent: _Extent, is_held: bool) -> None:
         self.visited: set[int] = set()
         self.hand_overs: set[int] = set()
         self.has_tested = self.fails = False
-        self._steps, self._is_held, self._start = steps, is_held, start
+        self._steps, self._start, self._extent, self._is_held = steps, start, extent, is_held
         is_copied = steps[start].name in ("COPY", "DUP_TOP")
         store = steps[start + is_copied]
         self._variable = store.value if store.name.startswith(_STORES) else None
@@ -156,60 +198,54 @@ class _Path:
             todo = [_State(start + is_copied + 1, is_held if is_copied else None)]
         while todo:
             state = todo.pop()
-            if state not in seen and state.inner_blocks < 20:
+            if state not in seen and abs(state.inner_blocks) < 30:
                 seen.add(state)
                 todo += self._follow(state)
 
-    def is_in_inner_try(self, i: int) -> bool:
-        return self._steps[i].handler not in (self._steps[self._start].handler, None) and not self._leaves_block(i)
-
-    def _leaves_block(self, i: int) -> bool:
-        """A `return` or `continue` has left the block before it calls `__aexit__`."""
-        while self._steps[i].name.startswith(("SWAP", "NOP", "LOAD_")) and not self._is_exit_call(i):
-            i += 1
-        return self._is_exit_call(i)
-
-    def _is_exit_call(self, i: int) -> bool:
-        before, step, first, second = self._steps[i - 1 : i + 3]
-        has_arguments = step.is_none and all(it.is_none or it.name == "DUP_TOP" for it in (first, second))
-        return has_arguments and not before.name.startswith("LOAD_")
-
     def _follow(self, state: _State) -> list[_State]:
         i, top, depth, is_replaced = state
+        if self._extent.ends_at(i, depth) or (i == self._start and self.visited):
+            return []
+        self.visited.add(i)
         step, first = self._steps[i : i + 2]
         after = _State(i + 1, None, depth, is_replaced)
-        if self._is_exit_call(i) or step.name == "WITH_EXCEPT_START":
-            return [after._replace(inner_blocks=max(0, depth - 1))] if depth or self._is_held else []
-        if i == self._start and self.visited:
-            return []  # a loop acquires again
-        self.visited.add(i)
+        handler = self._extent.inner_handler(i)
+        states = [] if handler is None else [after._replace(step=handler)]
         is_variable = step.value == self._variable and not is_replaced
         if is_variable and step.name.startswith(_LOADS):
             self.fails |= first.name in _ATTRIBUTES
-            if self._steps[i - 1].value in ("isinstance", "bool"):
-                self.has_tested = True
-                i = next(k for k in range(i, len(self._steps)) if self._steps[k].name.startswith("CALL"))
-            return [after._replace(step=i + 1, top=self._is_held)]
+            return [*states, after._replace(step=self._end_of_test(i) + 1, top=self._is_held)]
         if top is not None and step.is_none and first.name in ("IS_OP", "COMPARE_OP"):
             self.has_tested = True
-            return [after._replace(step=i + 2, top=top == (first.value in (1, "!=")))]
+            return [*states, after._replace(step=i + 2, top=top == (first.value in (1, "!=")))]
         if top is not None and step.name in ("TO_BOOL", "COPY", "DUP_TOP", "UNARY_NOT"):
-            return [after._replace(top=top != (step.name == "UNARY_NOT"))]
+            return [*states, after._replace(top=top != (step.name == "UNARY_NOT"))]
         if step.name == "YIELD" and top is self._is_held:
             self.hand_overs.add(i)
+        if step.name.startswith("SETUP_"):
+            return [after._replace(inner_blocks=depth + 1), after._replace(step=self._extent.at(step.value))]
         is_replaced |= is_variable and step.name.startswith(_STORES)
-        states = [_State(k, None, depth + (step.name in _WITH), is_replaced) for k in self._next(i, top)]
-        if step.handler is not None and self.is_in_inner_try(i):
-            states.append(after._replace(step=self._at(step.handler)))
-        return states
+        return states + [_State(k, None, depth - (step.name == "POP_BLOCK"), is_replaced) for k in self._next(i, top)]
+
+    def _end_of_test(self, load: int) -> int:
+        """Skips the rest of `bool(held)` and `isinstance(held, Held)`."""
+        call = load + 1
+        while self._steps[call].name.startswith(("LOAD_", "PRECALL")):
+            call += 1
+        names = [it.value for it in self._steps[load - 1 : call] if it.name != "PRECALL"]
+        is_test = names == ["bool", self._variable] or (names[0], names[-1]) == ("isinstance", "Held")
+        if not is_test or not self._steps[call].name.startswith("CALL"):
+            return load
+        self.has_tested = True
+        return call
 
     def _next(self, i: int, top: bool | None) -> list[int]:
         step = self._steps[i]
         if step.name.startswith(("RETURN_", "RAISE", "RERAISE")) or _called_name(self._steps, i) == "sys.exit":
             return []
-        if "JUMP" not in step.name and not step.name.startswith(("FOR_ITER", "SEND", "SETUP_")):
+        if "JUMP" not in step.name and step.name not in ("FOR_ITER", "SEND"):
             return [i + 1]
-        target = self._at(step.value)
+        target = self._extent.at(step.value)
         if step.name.startswith("JUMP") and "_IF_" not in step.name:
             return [target]
         if top is None or "_IF_" not in step.name:
@@ -217,6 +253,3 @@ class _Path:
         taken = target if top == ("IF_TRUE" in step.name or "IF_NOT_NONE" in step.name) else i + 1
         self.has_tested, self.fails = True, self.fails or self._steps[taken].name == "ASSERT"
         return [taken]
-
-    def _at(self, offset: int) -> int:
-        return next(i for i, it in enumerate(self._steps) if it.offset >= offset)

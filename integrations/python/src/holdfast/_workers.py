@@ -7,6 +7,7 @@ import os
 import sys
 import threading
 from contextlib import suppress
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Union
 
 if TYPE_CHECKING:
@@ -55,6 +56,8 @@ def _has_child_process() -> bool:
 
         started = [it for it in gc.get_objects() if type(it) is subprocess.Popen]
         return bool(multiprocessing.active_children()) or any(it.poll() is None for it in started)
+    with suppress(OSError):  # only Linux has these files
+        return any(map(_is_working, _children_in_linux()))
     try:
         if hasattr(os, "waitid"):  # it leaves the exit code for the program, so an ended child counts too
             os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
@@ -64,3 +67,14 @@ def _has_child_process() -> bool:
     except ChildProcessError:
         return False
     return True
+
+
+def _children_in_linux() -> list[str]:
+    return [pid for it in Path("/proc/self/task").iterdir() for pid in (it / "children").read_text().split()]
+
+
+def _is_working(pid: str) -> bool:
+    """A child stays in the list after its end, and `multiprocessing` leaves one that only cleans up."""
+    command = Path("/proc", pid, "cmdline").read_bytes()
+    is_zombie = Path("/proc", pid, "stat").read_text().rpartition(")")[2].split()[0] == "Z"
+    return not is_zombie and b"multiprocessing.resource_tracker" not in command

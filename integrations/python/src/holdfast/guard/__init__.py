@@ -69,11 +69,11 @@ def _transaction(handle: Handle, fence: Fence, resources: list[str], once: bool)
     fence.check()
     with keeping_lock(fence, resources[0]), handle.transaction() as is_own:
         handle.run(fence.present(handle.dialect, resources, once))
+        if not is_own:
+            handle.keep_lock(fence, resources[0])
         yield
         if handle.can_commit():
             handle.run(fence.confirm(handle.dialect, resources))
-    if not is_own:
-        handle.keep_lock(fence, resources[0])
 
 
 class _Block(Block[AbstractContextManager[None]], ContextDecorator, AbstractContextManager[None]):

@@ -136,7 +136,8 @@ class Fence:
 
     def _check_unless_released(self) -> None:
         """A lock that the program has released in the block is kept until its end."""
-        if self.lease and not self.lease.is_live() and self.lease.loss():
+        kept = list(self.lease.leases.kept.locks) if self.lease else []
+        if not any(it.lease.token == self.token and it.lease.is_live() for it in kept):
             self.check()
 
     def _present(self, dialect: Dialect, resources: list[str], again: bool) -> Steps:

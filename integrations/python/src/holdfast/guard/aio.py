@@ -79,10 +79,10 @@ async def _transaction(handle: _Handle, fence: Fence, resources: list[str], once
     with keeping_lock(fence, resources[0]):
         async with handle.transaction() as is_own:
             await handle.run(fence.present(handle.dialect, resources, once))
+            if not is_own:
+                await handle.keep_lock(fence, resources[0])
             yield
             await handle.run(fence.confirm(handle.dialect, resources))
-    if not is_own:
-        await handle.keep_lock(fence, resources[0])
 
 
 class _Block(Block[AbstractAsyncContextManager[None]], AbstractAsyncContextManager[None]):

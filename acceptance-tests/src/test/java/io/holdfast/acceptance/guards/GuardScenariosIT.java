@@ -164,6 +164,21 @@ class GuardScenariosIT {
         await(() -> !servers.isLocked(name));
     }
 
+    @ForEachFencedTransaction
+    void a_release_in_a_joined_block_waits_for_the_outer_commit(Combination guard) {
+        String name = newName(guard);
+
+        Run open = run(guard, transaction(lock(name, fenced(name, record(name), RELEASE)), PAUSE))
+                .awaitPause();
+
+        if (guard.keepsLock()) {
+            assertThat(servers.isLocked(name)).isTrue();
+        }
+        open.proceed().succeeds();
+        assertThat(servers.ledger(guard.server(), name)).containsExactly(name);
+        await(() -> !servers.isLocked(name));
+    }
+
     @ForEachGuard
     void a_fenced_update_is_part_of_the_open_transaction(Combination guard) {
         int account = newAccount(guard);
