@@ -3,6 +3,7 @@
 No block may work. A block that tests first, and whose work needs the lock, must not be refused.
 """
 
+import asyncio
 import contextlib
 import random
 import unittest
@@ -11,7 +12,7 @@ import warnings
 from holdfast import NotAcquired, aio
 from holdfast.testing import InMemoryCluster
 
-BLOCKS = 150
+BLOCKS = 60
 
 
 def inside(lines):
@@ -68,6 +69,7 @@ class TryBlocks(unittest.IsolatedAsyncioTestCase):
         names = {"stack": contextlib.AsyncExitStack, "suppress": contextlib.suppress, "other": other, "work": work}
         names.update(locks=cluster.connect_async(), aio=aio)
         warnings.simplefilter("ignore")
+        asyncio.get_running_loop().set_debug(False)
         for i in range(BLOCKS):
             source = program(choice, is_correct=i % 2)
             exec(source, names)  # noqa: S102

@@ -7,6 +7,7 @@ else means `NotAcquired`, also an instruction of a later Python, or a `try` or `
 
 from __future__ import annotations
 
+import bisect
 import dis
 import functools
 import re
@@ -83,9 +84,8 @@ class _Step(NamedTuple):
 def _steps(code: CodeType) -> Iterator[_Step]:
     """Yields the instructions in one form for all versions of Python."""
     bytecode = dis.Bytecode(code)
+    handlers = {at: it.target for it in getattr(bytecode, "exception_entries", ()) for at in range(it.start, it.end)}
     for it in bytecode:
-        entries = getattr(bytecode, "exception_entries", ())
-        handler = next((entry.target for entry in entries if entry.start <= it.offset < entry.end), None)
         parts = [(it.opname, it.argval)]
         if it.opname.count("_FAST") == 2:
             parts = list(zip(re.findall("(?:LOAD|STORE)_FAST", it.opname), it.argval))
@@ -96,7 +96,7 @@ def _steps(code: CodeType) -> Iterator[_Step]:
         elif it.opname == _YIELD or it.argrepr == "INTRINSIC_ASYNC_GEN_WRAP":
             parts = [("YIELD", None)]
         if it.opname not in ("EXTENDED_ARG", "PUSH_NULL", "NOT_TAKEN"):
-            yield from (_Step(it.offset, name, value, handler) for name, value in parts)
+            yield from (_Step(it.offset, name, value, handlers.get(it.offset)) for name, value in parts)
 
 
 @functools.lru_cache(maxsize=256)
@@ -144,9 +144,10 @@ class _Extent:
     def __init__(self, steps: list[_Step], start: int, is_statement: bool) -> None:
         self._steps, self._own = steps, steps[start].handler
         self._is_statement = is_statement
+        self._offsets = [it.offset for it in steps]
 
     def at(self, offset: int) -> int:
-        return next(i for i, it in enumerate(self._steps) if it.offset >= offset)
+        return bisect.bisect_left(self._offsets, offset)
 
     def ends_at(self, i: int, inner_blocks: int) -> bool:
         """The lock of an exit stack lasts for an unknown time, so all the rest of the function counts."""
