@@ -1,5 +1,6 @@
 package io.holdfast.core;
 
+import java.util.IntSummaryStatistics;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.Digest;
@@ -345,18 +346,19 @@ final class State {
     private void keepRoom() {
         setLimit(Limit.STORE_PERCENT_FOR_DATA, 100);
         setLimit(Limit.STORE_PERCENT_PER_PRINCIPAL, 100);
-        long added = keyspaces.values().stream()
-                .mapToLong(HostedKeyspace::futureLocks)
-                .sum();
-        for (Limit limit : List.of(
-                Limit.LEASES,
-                Limit.LOCKS,
-                Limit.LOCKS_PER_NAMESPACE,
-                Limit.LOCKS_PER_PRINCIPAL,
-                Limit.WAITERS_PER_LOCK)) {
-            if (setLimits.getOrDefault(limit, 0) > 0) {
-                setLimit(limit, (int) Math.min(limit.highest(), limits.most(limit) + added));
-            }
+        IntSummaryStatistics requests = keyspaces.values().stream()
+                .flatMap(keyspace -> keyspace.futureRequests().stream())
+                .mapToInt(Integer::intValue)
+                .summaryStatistics();
+        for (Limit limit : List.of(Limit.LEASES, Limit.LOCKS, Limit.LOCKS_PER_NAMESPACE, Limit.LOCKS_PER_PRINCIPAL)) {
+            raiseIfSet(limit, requests.getSum());
+        }
+        raiseIfSet(Limit.WAITERS_PER_LOCK, requests.getMax() - 1L);
+    }
+
+    private void raiseIfSet(Limit limit, long added) {
+        if (added > 0 && setLimits.getOrDefault(limit, 0) > 0) {
+            setLimit(limit, (int) Math.min(limit.highest(), limits.most(limit) + added));
         }
     }
 

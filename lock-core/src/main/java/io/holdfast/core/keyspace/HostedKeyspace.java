@@ -147,9 +147,9 @@ public interface HostedKeyspace {
      */
     default void onLevelRaised(int from, int to) {}
 
-    /** {@return how many stored items are no locks yet, but become locks after an upgrade} */
-    default int futureLocks() {
-        return 0;
+    /** {@return for each lock, how many stored items are no requests for it yet, but become ones after an upgrade} */
+    default List<Integer> futureRequests() {
+        return List.of();
     }
 
     /**

@@ -39,10 +39,10 @@ final class DormantKeys {
         this.lockKeys = lockKeys;
     }
 
-    int count() {
+    List<Integer> countsByLock() {
         return state.dormantLocks().stream()
-                .mapToInt(lock -> state.dormantKeys(lock).size())
-                .sum();
+                .map(lock -> state.dormantKeys(lock).size())
+                .toList();
     }
 
     /** Converts the keys whose locks other protocols use. From now on, {@link #beforeOtherProtocol} prevents that. */

@@ -348,8 +348,8 @@ public final class EtcdKeyspace implements HostedKeyspace {
     }
 
     @Override
-    public int futureLocks() {
-        return dormantKeys.count();
+    public List<Integer> futureRequests() {
+        return dormantKeys.countsByLock();
     }
 
     @Override

@@ -45,12 +45,15 @@ class DormantKeysTest {
     @Test
     void the_upgrade_raises_a_limit_of_locks_by_the_keys_that_become_locks() {
         store.apply(new Command.SetLimit(Limit.LOCKS_PER_NAMESPACE, 2, store.request()));
+        store.apply(new Command.SetLimit(Limit.WAITERS_PER_LOCK, 7, store.request()));
         IntStream.range(0, 3).forEach(i -> store.run(put("shop/carts/" + i, "", 10)));
+        List.of(10, 11).forEach(lease -> store.run(put("shop/service/" + lease, "", lease)));
 
         store.apply(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
         store.restart();
 
-        assertThat(store.table.limit(Limit.LOCKS_PER_NAMESPACE).most()).isEqualTo(5);
+        assertThat(store.table.limit(Limit.LOCKS_PER_NAMESPACE).most()).isEqualTo(7);
+        assertThat(store.table.limit(Limit.WAITERS_PER_LOCK).most()).isEqualTo(8);
         assertThat(store.table.limit(Limit.LOCKS).most()).isEqualTo(Limit.LOCKS.usual());
     }
 
