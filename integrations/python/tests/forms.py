@@ -297,6 +297,12 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
                 await work()
                 yield held
 
+        async def take(stack):
+            held = await stack.enter_async_context(self.locks.try_lock(self.name))
+            if held is None:
+                print(held)
+            return held
+
         async def work(*_):
             return True
 
@@ -369,6 +375,7 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             (USUAL, "if isinstance(held, NotAcquired):\n return False\nreturn await work()"),
             (STACK, f"with contextlib.suppress():\n if not {ENTER}:\n  pass\nreturn await work()"),
             (USUAL, "if not held:\n pass\nif not name:\n catalog.info()\nreturn True"),
+            (STACK, "await take(it)\nreturn await work()"),
             (USUAL, "assert held is not None\nreturn True"),
             (STACK, f"{ENTER}\nreturn True"),
             ("async with wrapper() as held:", "return await work()"),
@@ -377,6 +384,13 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             ("if True:", f"{USUAL}\n if held:\n  pass\n{USUAL}\n return True"),
         ):
             self.assertEqual(await self.outcomes(block, start), [(True, True), (NotAcquired, True)], block)
+
+    async def test_a_block_of_try_lock_can_end_the_program(self):
+        with self.other.lock(self.name, ttl=TTL), self.assertRaises(SystemExit):
+            async with self.locks.try_lock(self.name) as held:
+                if not held:
+                    sys.exit("busy: " + self.name)
+                self.fail("the work runs")
 
     async def test_mutexes_from_a_generator_expression_belong_to_the_task(self):
         locks = [self.locks.mutex(self.name + it, ttl=TTL) for it in ("", "/b")]

@@ -109,7 +109,8 @@ class Transactions(Updates):
 
     def test_a_transaction_is_also_a_decorator(self):
         work = fenced_transaction(self.database, TOKEN, self.id())(lambda: self.update(TOKEN, add={"stock": 1}))
-        work(), work()
+        work()
+        ThreadPoolExecutor(1).submit(lambda: (work(), self.database.close())).result()
         self.assertEqual(self.row()[1], 7)
 
     def test_a_transaction_without_a_block_warns(self):

@@ -46,9 +46,15 @@ class _Verdict(Enum):
 
 def accepts_none(frame: FrameType) -> bool:
     """Takes the frame that calls `__aenter__`, and warns if its block could work without the lock."""
-    frame = outside_contextlib(frame)
-    while (verdict := _judge(frame.f_code, frame.f_lasti)) is _Verdict.HANDS_OVER and frame.f_back:
-        frame = outside_contextlib(frame.f_back)
+    while True:
+        caller, frame = frame, outside_contextlib(frame)
+        # The variables of the function that refer to the exit stack, if one enters the block.
+        stack = caller.f_locals.get("self") if caller.f_code.co_name == "enter_async_context" else None
+        names = frozenset(name for name, it in frame.f_locals.items() if it is stack) if stack else frozenset()
+        verdict = _judge(frame.f_code, frame.f_lasti, names)
+        if verdict is not _Verdict.HANDS_OVER or not frame.f_back:
+            break
+        frame = frame.f_back
     if verdict is not _Verdict.SKIPS_WORK:
         warnings.warn_explicit(
             "the block of try_lock could work without the lock, so it ends with NotAcquired if another client holds"
@@ -91,7 +97,10 @@ def _steps(code: CodeType) -> Iterator[_Step]:
             parts = list(zip(re.findall("(?:LOAD|STORE)_FAST", it.opname), it.argval))
         elif it.opname == "LOAD_SPECIAL" and "enter" in it.argrepr:
             parts = [("BEFORE_WITH", None)]
-        elif it.opname == "LOAD_ASSERTION_ERROR" or it.argrepr == "AssertionError":
+        elif it.opname == "LOAD_ASSERTION_ERROR" or (it.opname, it.argrepr) == (
+            "LOAD_COMMON_CONSTANT",
+            "AssertionError",
+        ):
             parts = [("ASSERT", None)]
         elif it.opname == _YIELD or it.argrepr == "INTRINSIC_ASYNC_GEN_WRAP":
             parts = [("YIELD", None)]
@@ -100,19 +109,25 @@ def _steps(code: CodeType) -> Iterator[_Step]:
 
 
 @functools.lru_cache(maxsize=256)
-def _judge(code: CodeType, offset: int) -> _Verdict:
+def _judge(code: CodeType, offset: int, stack_names: frozenset[str]) -> _Verdict:
     steps = [*_steps(code), *[_Step(len(code.co_code), "RETURN_VALUE", None)] * 5]
-    start = next(i for i, it in enumerate(steps) if it.offset > offset and it.name not in _AWAIT)
+    start = _result_of_await(steps, next(i for i, it in enumerate(steps) if it.offset > offset))
     if steps[start].name == "RETURN_VALUE":
         return _Verdict.HANDS_OVER
-    # `async with` has no instruction for its call of `__aenter__`, or one with no arguments since Python 3.14.
-    is_statement = any(it.name in _WITH for it in steps[max(0, _last_await(steps, start) - 2) : start])
+    is_statement = _enters(steps, max((i for i in range(start) if steps[i].name == "GET_AWAITABLE"), default=0))
+    own_blocks = [
+        _result_of_await(steps, i + 1) for i in range(start) if steps[i].name == "GET_AWAITABLE" and _enters(steps, i)
+    ]
+    if not is_statement and not any(
+        steps[i].value in stack_names for i in own_blocks if steps[i].name.startswith(_STORES)
+    ):
+        return _Verdict.CAN_WORK  # the lock would outlive the function, whose caller is unknown
     extent = _Extent(steps, start, is_statement)
     without, holding = _Path(steps, start, extent, False), _Path(steps, start, extent, True)
     shared = without.visited & holding.visited
     for i in shared:
         is_listed = steps[i].name.startswith(_WITHOUT_EFFECT) or _LOG_FUNCTION.fullmatch(_called_name(steps, i))
-        if not is_listed or extent.inner_handler(i) is not None:
+        if not is_listed or _is_exit(steps, i) or extent.inner_handler(i) is not None:
             return _Verdict.CAN_WORK
     yields = {i for i in shared if steps[i].name == "YIELD"}
     if without.fails or not yields <= without.hand_overs:
@@ -120,8 +135,17 @@ def _judge(code: CodeType, offset: int) -> _Verdict:
     return _Verdict.HANDS_OVER if yields else _Verdict.SKIPS_WORK if without.has_tested else _Verdict.CAN_WORK
 
 
-def _last_await(steps: list[_Step], before: int) -> int:
-    return max((i for i in range(before) if steps[i].name == "GET_AWAITABLE"), default=0)
+def _enters(steps: list[_Step], wait: int) -> bool:
+    """Tells whether an await is that of `async with`, which since Python 3.14 has a call before it."""
+    return any(it.name in _WITH for it in steps[max(0, wait - 2) : wait])
+
+
+def _result_of_await(steps: list[_Step], inside: int) -> int:
+    return next(i for i in range(inside, len(steps)) if steps[i].name not in _AWAIT)
+
+
+def _is_exit(steps: list[_Step], i: int) -> bool:
+    return (steps[i - 1].value, steps[i].value) == ("sys", "exit")
 
 
 def _called_name(steps: list[_Step], call: int) -> str:
@@ -242,7 +266,7 @@ class _Path:
 
     def _next(self, i: int, top: bool | None) -> list[int]:
         step = self._steps[i]
-        if step.name.startswith(("RETURN_", "RAISE", "RERAISE")) or _called_name(self._steps, i) == "sys.exit":
+        if step.name.startswith(("RETURN_", "RAISE", "RERAISE")) or _is_exit(self._steps, i):
             return []
         if "JUMP" not in step.name and step.name not in ("FOR_ITER", "SEND"):
             return [i + 1]

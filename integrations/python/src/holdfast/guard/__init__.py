@@ -59,9 +59,10 @@ def fenced_transaction(
 
     In a transaction of the application, the block is a savepoint. Otherwise it is a transaction, which it commits.
     """
-    fence, handle = Fence(held), handle_of(database)
-    resources = fence.resources(handle.dialect, resource)
-    return _Block(lambda: _transaction(handle, fence, resources, once))
+    fence = Fence(held)
+    resources = fence.resources(handle_of(database).dialect, resource)
+    # A proxy can stand for another session at each call of a decorated function.
+    return _Block(lambda: _transaction(handle_of(database), fence, resources, once))
 
 
 @contextmanager
@@ -84,4 +85,5 @@ class _Block(Block[AbstractContextManager[None]], ContextDecorator, AbstractCont
         return self.running.__exit__(*error)
 
     def _recreate_cm(self) -> AbstractContextManager[None]:
-        return self.begin()
+        self._is_used = True
+        return self._create()

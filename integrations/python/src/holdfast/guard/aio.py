@@ -68,9 +68,9 @@ def fenced_transaction(
     database: Database, held: HeldState | int, resource: str | None = None, *, once: bool = False
 ) -> AbstractAsyncContextManager[None]:
     """Like `holdfast.guard.fenced_transaction`, for `async with`."""
-    fence, handle = Fence(held), _handle_of(database)
-    resources = fence.resources(handle.dialect, resource)
-    return _Block(lambda: _transaction(handle, fence, resources, once))
+    fence = Fence(held)
+    resources = fence.resources(_handle_of(database).dialect, resource)
+    return _Block(lambda: _transaction(_handle_of(database), fence, resources, once))
 
 
 @asynccontextmanager
