@@ -325,12 +325,22 @@ test("a transaction with options inside a fenced one is refused before it can co
   assert.equal(await count(resource), 0);
 });
 
-test("an update goes through the query of a pool that has changed it", async () => {
-  const statements: string[] = [];
-  const pool = new pg.Pool({ connectionString: url });
-  const query = pool.query.bind(pool);
-  Object.assign(pool, { query: (text: string, values: unknown[]) => (statements.push(text), query(text, values)) });
+test("an update goes through the changed query of a pool, and warns of the transaction behind it", async () => {
+  const [pool, changed] = [new pg.Pool({ connectionString: url }), new pg.Pool({ connectionString: url })];
+  const client = await pool.connect();
+  const query = client.query.bind(client);
+  const proxy = new Proxy(pool, { get: (it, name) => (name === "query" ? query : Reflect.get(it, name)) });
   const id = await newCounter();
-  await locks.withLock(id, { ttlMs }, (held) => add(pool, held, id)).finally(() => pool.end());
-  assert.match(String(statements), /^UPDATE/);
+  await client.query("BEGIN");
+  const warnings = await warningsOf(async () => {
+    for (const it of [proxy, Object.assign(changed, { query })]) {
+      // The client warns once for each name of a table.
+      const update = { add: { n: 1 }, where: { id } };
+      await locks.withLock(id, { ttlMs }, (held) => fencedUpdate(it, held, "public.counters", update));
+    }
+  });
+  await client.query("ROLLBACK").finally(() => client.release());
+  await Promise.all([pool.end(), changed.end()]);
+  assert.match(String(warnings), /whose end the guard cannot see/);
+  assert.equal(await count(id), 0);
 });

@@ -343,6 +343,14 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
         self.database.rollback()
         self.assertEqual(self.row()[1], 5)
 
+    def test_a_write_to_a_second_database_is_not_committed(self):
+        second = self.database.connection(bind_arguments={"bind": sqlalchemy.create_engine(ENGINE_URL)})
+        second.exec_driver_sql(f"UPDATE {QUOTED} SET stock = 9".replace("%", "%%"))
+        with self.assertWarnsRegex(RuntimeWarning, "does not commit"), fenced_transaction(self.database, 1, self.id()):
+            pass
+        self.database.rollback()
+        self.assertEqual(self.row()[1], 5)
+
     def test_an_engine_is_refused(self):
         with self.assertRaisesRegex(InvalidArgument, "Take a connection"):
             fenced_update(self.database.get_bind(), TOKEN, TABLE, where={"id": 1})
@@ -368,6 +376,22 @@ class Django(Transactions, KeepsLock, unittest.TestCase):
             fenced_update(second, TOKEN, TABLE, {COLUMN: "stays"}, where={"id": 1})
             django.db.transaction.set_rollback(True)
         self.assertEqual(self.row()[0], "stays")
+
+    def test_a_block_that_has_caught_an_error_of_the_database_does_not_end_normally(self):
+        with self.assertRaises(django.db.Error), fenced_transaction(self.database, TOKEN, self.id()):
+            failing = django.db.transaction.atomic(savepoint=False)
+            with contextlib.suppress(django.db.Error), failing, self.database.cursor() as cursor:
+                cursor.execute("SELECT 1 / 0")
+
+    def test_the_lock_is_free_after_a_commit_whose_first_hook_fails(self):
+        locks, failure = InMemoryCluster().connect(), None
+        try:
+            with self.begin(), locks.lock("a", ttl=600) as held:
+                django.db.transaction.on_commit([].pop)
+                self.update(held)
+        except IndexError as e:
+            failure = e
+        until(lambda: failure and locks.get("a") is None)
 
     def test_a_block_can_ask_for_its_rollback(self):
         with fenced_transaction(self.database, TOKEN, self.id()):
@@ -404,6 +428,12 @@ if HAS_NEW_DRIVERS:
                 self.transaction(TOKEN, "stored")
                 self.assertRaises(StaleToken, self.update, TOKEN - 1)
             self.assertEqual(self.row()[0], "stored")
+
+        def test_in_a_pipeline_an_error_undoes_only_the_block(self):
+            with self.database.pipeline(), self.database.transaction():
+                self.database.execute(f"UPDATE {QUOTED} SET stock = 9")
+                self.assertRaises(KeyError, self.transaction, TOKEN, "fails")
+            self.assertEqual(self.row()[:2], (None, 9))
 
         def test_in_autocommit_mode_both_blocks_nest_in_either_order(self):
             self.database.autocommit = True

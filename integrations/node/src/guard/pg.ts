@@ -1,4 +1,5 @@
 // Adapts the pools and clients of `pg`, and wrappers of their `query`.
+import { types } from "node:util";
 import { HoldfastError, UsageError } from "../errors.js";
 import { TransactionState } from "./state.js";
 import type { Adapter, Database, Link } from "./types.js";
@@ -24,8 +25,7 @@ export function adaptPg(handle: object): Adapter | undefined {
   if (!("query" in handle && "connect" in handle)) return undefined;
   if ("totalCount" in handle) {
     const pool = handle as Pool;
-    if (!hasChangedQuery(pool)) return adaptPool(pool);
-    return { ...adaptPool(pool), borrow: (use) => use({ ...plainLink(pool), isInTransaction: async () => false }) };
+    return hasChangedQuery(pool) ? { ...adaptPool(pool), borrow: (use) => use(plainLink(pool)) } : adaptPool(pool);
   }
   if (!("connectionParameters" in handle && "on" in handle)) return undefined;
   const client = handle as unknown as Client;
@@ -52,8 +52,9 @@ export function adaptWrapper(wrapper: Database, refusal: () => Error): Adapter {
   };
 }
 
-/** A subclass can do more in `query`, such as choosing a schema, so a single update must not bypass it. */
+/** A subclass or a proxy can choose a schema or a transaction in `query`, so a single update must not bypass it. */
 function hasChangedQuery(pool: object): boolean {
+  if (types.isProxy(pool)) return true;
   let owner = pool;
   while (!Object.hasOwn(owner, "query")) owner = Object.getPrototypeOf(owner) as object;
   return !Object.hasOwn(owner, "totalCount");

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 _PG_IN_TRANSACTION = 2
+PG_IN_FAILED_TRANSACTION = 3
 _MYSQL_IN_TRANSACTION = 1
 
 
@@ -21,7 +22,7 @@ def has_transaction(connection: Any) -> bool | None:
     packages = packages_of(connection)
     try:
         if "psycopg" in packages or "psycopg2" in packages:
-            return bool(connection.info.transaction_status == _PG_IN_TRANSACTION)
+            return bool(connection.info.transaction_status in (_PG_IN_TRANSACTION, PG_IN_FAILED_TRANSACTION))
         if "asyncpg" in packages:
             return bool(connection.is_in_transaction())
         if "pymysql" in packages or "aiomysql" in packages:

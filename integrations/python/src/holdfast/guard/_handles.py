@@ -15,7 +15,7 @@ from typing import Any, Protocol, Union
 from .._commits import FencedWrite
 from .._errors import InvalidArgument, UsageError
 from .._workers import Worker, current_worker
-from ._drivers import has_transaction, packages_of, transaction_test
+from ._drivers import PG_IN_FAILED_TRANSACTION, has_transaction, packages_of, transaction_test
 from ._rules import Dialect, Fence, Query, Result, Steps
 
 
@@ -137,6 +137,9 @@ class _Psycopg(Handle):
     @contextmanager
     def transaction(self) -> Iterator[bool]:
         database = self.database
+        if database.pgconn.pipeline_status:
+            with database.pipeline():
+                pass  # the status is known only after the results of all queued statements
         with one_worker(database) as is_nested:
             is_own = not is_nested and not has_transaction(database)
             if not is_nested and is_implicit_in_psycopg(database):
@@ -159,7 +162,9 @@ class _Django(Handle):
             yield is_own
 
     def can_commit(self) -> bool:
-        return not self.database.needs_rollback
+        """After an error that the block has caught, the last statement of the guard reports the rollback."""
+        status = self.database.connection.info.transaction_status
+        return not self.database.needs_rollback or status == PG_IN_FAILED_TRANSACTION
 
     def keep_lock(self, fence: Fence, resource: str) -> None:
         database = self.database
@@ -167,16 +172,16 @@ class _Django(Handle):
             return  # a `TestCase` never commits
         if not (database.in_atomic_block and database.commit_on_exit):
             note_write(fence, resource, database.connection)
-        elif not any(
-            isinstance(it[1], _OnCommit) and it[1].fence.lease is fence.lease for it in database.run_on_commit
-        ):
-            callback = _OnCommit(fence)
-            reference = weakref.ref(callback)
+        elif not any(isinstance(it, _OnCommit) and it.fence.lease is fence.lease for it in _hooks(database)):
+            hook = _OnCommit(fence)
+            database.on_commit(hook)
             is_callers = partial(_is_current_in_django, database)
-            add_write(
-                fence, FencedWrite(resource, lambda: getattr(reference(), "is_open", False), reference, is_callers)
-            )
-            database.on_commit(callback)
+            add_write(fence, FencedWrite(resource, lambda: hook in _hooks(database), hook, is_callers))
+
+
+def _hooks(database: Any) -> list[object]:
+    """Django takes a hook from this list after the commit, and after a rollback of the writes before it."""
+    return [it[1] for it in list(database.run_on_commit)]
 
 
 def _is_current_in_django(database: Any) -> bool:
@@ -184,13 +189,10 @@ def _is_current_in_django(database: Any) -> bool:
 
 
 class _OnCommit:
-    """Django calls it after the commit, and drops it at a rollback of its write."""
-
     def __init__(self, fence: Fence) -> None:
-        self.fence, self.is_open = fence, True
+        self.fence = fence
 
     def __call__(self) -> None:
-        self.is_open = False
         _release_after_commit(self.fence)
 
 
@@ -276,6 +278,16 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
             return False
         has_changes = session.new or session.deleted or any(map(session.is_modified, session.dirty))
         return takes_implicit(self.commits_reads and not has_changes and not self._has_written())
+
+    def _has_written(self) -> bool:
+        """A session can have a connection for each of several databases."""
+        for connection in {it[0] for it in self.database.get_transaction()._connections.values()}:
+            if (
+                connection.dialect.name != "postgresql"
+                or _SqlAlchemyConnection(connection, self.dialect)._has_written()
+            ):
+                return True
+        return False
 
     def _after_transaction(self, fence: Fence) -> None:
         session = self.database

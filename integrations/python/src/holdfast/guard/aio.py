@@ -110,11 +110,8 @@ class _Asyncpg:
             return Result(0, [list(it.values()) for it in await self.database.fetch(query.sql, *query.parameters)])
         return Result(int((await self.database.execute(query.sql, *query.parameters)).split()[-1]), [])
 
-    def transaction(self) -> AbstractAsyncContextManager[bool]:
-        return self._block()
-
     @asynccontextmanager
-    async def _block(self) -> AsyncIterator[bool]:
+    async def transaction(self) -> AsyncIterator[bool]:
         is_own = not has_transaction(self.database)
         with one_worker(self.database):
             async with self.database.transaction():
@@ -135,10 +132,15 @@ class _Psycopg(_Asyncpg):
                 await cursor.execute(query.sql, query.parameters)
             return Result(cursor.rowcount, [list(it) for it in await cursor.fetchall()] if query.has_rows else [])
 
-    def transaction(self) -> AbstractAsyncContextManager[bool]:
+    @asynccontextmanager
+    async def transaction(self) -> AsyncIterator[bool]:
+        if self.database.pgconn.pipeline_status:
+            async with self.database.pipeline():
+                pass  # the status is known only after the results of all queued statements
         if is_implicit_in_psycopg(self.database):
             takes_implicit(False)
-        return super().transaction()
+        async with super().transaction() as is_own:
+            yield is_own
 
 
 class _SqlAlchemy:
