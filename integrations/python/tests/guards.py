@@ -351,6 +351,20 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
         self.database.rollback()
         self.assertEqual(self.row()[1], 5)
 
+    def test_a_session_on_a_connection_stores_its_write_and_keeps_the_lock_for_the_outer_commit(self):
+        locks, engine = InMemoryCluster().connect(), sqlalchemy.create_engine(ENGINE_URL, future=True)
+        for stock, reads_first in ((6, False), (7, True)):
+            with engine.begin() as outer, warnings.catch_warnings():
+                warnings.simplefilter("ignore", RuntimeWarning)
+                with outer.begin_nested(), sqlalchemy.orm.Session(outer, future=True) as session:
+                    with locks.lock(self.id(), ttl=600) as held:
+                        if reads_first:
+                            session.execute(sqlalchemy.text("SELECT 1"))
+                        with fenced_transaction(session, held):
+                            fenced_update(session, TOKEN, TABLE, add={"stock": 1}, where={"id": 1})
+                    self.assertTrue(locks.check(self.id(), held.token))
+            self.assertEqual(self.row()[1], stock)
+
     def test_an_engine_is_refused(self):
         with self.assertRaisesRegex(InvalidArgument, "Take a connection"):
             fenced_update(self.database.get_bind(), TOKEN, TABLE, where={"id": 1})

@@ -258,7 +258,7 @@ class _Path:
         while self._steps[call].name.startswith(("LOAD_", "PRECALL")):
             call += 1
         names = [it.value for it in self._steps[load - 1 : call] if it.name != "PRECALL"]
-        is_test = names == ["bool", self._variable] or (names[0], names[-1]) == ("isinstance", "Held")
+        is_test = names == ["bool", self._variable] or (names[0] == "isinstance" and str(names[-1]).endswith("Held"))
         if not is_test or not self._steps[call].name.startswith("CALL"):
             return load
         self.has_tested = True

@@ -242,8 +242,10 @@ class _SqlAlchemyConnection(Handle):
 def _is_used_by_caller(given: Callable[[], Any], database: Callable[[], Any]) -> bool:
     handle = given()
     if hasattr(handle, "session_factory"):
-        session = handle.registry() if handle.registry.has() else None
-        return session is not None and getattr(session, "sync_session", session) is database()
+        with suppress(Exception):  # the function for the scope fails outside of a request
+            session = handle.registry() if handle.registry.has() else None
+            return session is not None and getattr(session, "sync_session", session) is database()
+        return False
     return handle is not None and _is_variable(handle)
 
 
@@ -267,10 +269,23 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
     def _connection(self) -> Any:
         return self.database.connection()
 
-    def _takes_transaction(self, stack: ExitStack) -> bool:
+    @contextmanager
+    def transaction(self) -> Iterator[bool]:
+        """A session can be bound to a connection that has a transaction. Its commit then leaves that one open."""
         session, bind = self.database, self.database.get_bind()
+        is_bound = hasattr(bind, "in_transaction") and bind.in_transaction()
+        if is_bound and not session.in_transaction():
+            with one_worker(session), session.begin_nested():
+                yield False
+            session.commit()
+        else:
+            with super().transaction() as is_own:
+                yield is_own and not is_bound
+
+    def _takes_transaction(self, stack: ExitStack) -> bool:
+        session = self.database
         if not session.in_transaction():
-            return not (hasattr(bind, "in_transaction") and bind.in_transaction())
+            return True
         origin = getattr(session.get_transaction(), "origin", None)  # since version 2.0
         if session._trans_context_manager or session.in_nested_transaction() or (origin and origin.name == "BEGIN"):
             return False
