@@ -1,6 +1,5 @@
 package io.holdfast.core;
 
-import java.util.IntSummaryStatistics;
 import io.holdfast.core.command.Event;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.history.Digest;
@@ -41,6 +40,7 @@ import io.holdfast.core.view.LimitView;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
