@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * transactions that roll back, and holders that freeze beyond their TTL. The balances agree with the ledger, no
  * acknowledged write vanishes, and no holder gets an error from the database.
  *
- * <p>A nightly run makes five rounds instead of one.
+ * <p>A nightly run makes five rounds with all combinations, instead of one round with some.
  */
 class BankIT {
     /** Fewer than the connections of a pool, because a transaction can wait for a lock. */

@@ -77,9 +77,11 @@ record Combination(Language language, String library, String title, Server serve
         }
     }
 
-    /** {@return all combinations, or those in whose name the expression of {@code -Dguards.only} is found} */
+    /** {@return the combinations in whose name {@code -Dguards.only} is found; by default some, and nightly all} */
     static List<Combination> chosen() {
-        Pattern only = Pattern.compile(System.getProperty("guards.only", ""), Pattern.CASE_INSENSITIVE);
+        String some = "^(java (spring postgresql|jdbc mariadb)|python |node (pg|knex mariadb|typeorm postgresql))";
+        String usual = Boolean.getBoolean("holdfast.nightly") ? "" : some;
+        Pattern only = Pattern.compile(System.getProperty("guards.only", usual), Pattern.CASE_INSENSITIVE);
         return all().stream().filter(it -> only.matcher(it.toString()).find()).toList();
     }
 

@@ -38,7 +38,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The rules of a guard. Each {@link Combination} of language, library and database must keep all of them. */
+/**
+ * The rules of a guard. Each {@link Combination} of language, library and database must keep all of them. Without
+ * {@code -Dholdfast.nightly=true} or {@code -Dguards.only=.}, only some combinations run.
+ */
 class GuardScenariosIT {
     /** As after a restore; a floating-point number would not tell it from its neighbours. */
     private static final long TOKEN = (1L << 60) + 5;
