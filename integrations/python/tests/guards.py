@@ -365,6 +365,21 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
                     self.assertTrue(locks.check(self.id(), held.token))
             self.assertEqual(self.row()[1], stock)
 
+    def test_an_error_in_a_session_on_a_connection_keeps_the_outer_transaction(self):
+        with sqlalchemy.create_engine(ENGINE_URL, future=True).begin() as outer, warnings.catch_warnings():
+            warnings.simplefilter("ignore", RuntimeWarning)
+            session = sqlalchemy.orm.Session(outer, future=True)
+            session.execute(sqlalchemy.text("SELECT 1"))
+            with self.assertRaises(KeyError), fenced_transaction(session, TOKEN, self.id()):
+                raise KeyError
+            fenced_update(outer, TOKEN, TABLE, add={"stock": 1}, where={"id": 1})
+        self.assertEqual(self.row()[1], 6)
+
+    def test_a_transaction_after_a_first_savepoint_warns(self):
+        self.database.begin_nested().rollback()
+        with self.assertWarnsRegex(RuntimeWarning, "no block has begun"):
+            self.transaction(TOKEN, "a")
+
     def test_an_engine_is_refused(self):
         with self.assertRaisesRegex(InvalidArgument, "Take a connection"):
             fenced_update(self.database.get_bind(), TOKEN, TABLE, where={"id": 1})

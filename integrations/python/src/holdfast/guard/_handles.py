@@ -273,24 +273,27 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
     def transaction(self) -> Iterator[bool]:
         """A session can be bound to a connection that has a transaction. Its commit then leaves that one open."""
         session, bind = self.database, self.database.get_bind()
-        is_bound = hasattr(bind, "in_transaction") and bind.in_transaction()
-        if is_bound and not session.in_transaction():
-            with one_worker(session), session.begin_nested():
-                yield False
-            session.commit()
-        else:
+        if not (hasattr(bind, "in_transaction") and bind.in_transaction()):
             with super().transaction() as is_own:
-                yield is_own and not is_bound
+                yield is_own
+            return
+        # A rollback of the session would end that transaction too, so the block always gets a savepoint.
+        with one_worker(session) as is_nested:
+            ends_session = not is_nested and self._takes_transaction(ExitStack())
+            with session.begin_nested():
+                yield False
+            if ends_session:
+                session.commit()
 
     def _takes_transaction(self, stack: ExitStack) -> bool:
         session = self.database
         if not session.in_transaction():
             return True
+        if session._trans_context_manager or session.in_nested_transaction() or _is_variable(session.get_transaction()):
+            return False
         origin = getattr(session.get_transaction(), "origin", None)  # since version 2.0
-        if session._trans_context_manager or session.in_nested_transaction() or (origin and origin.name == "BEGIN"):
-            return False
-        if _is_variable(session.get_transaction()):
-            return False
+        if origin and origin.name == "BEGIN":  # by a bare `begin()`, or by a `begin_nested()` that came first
+            return takes_implicit(False)
         has_changes = session.new or session.deleted or any(map(session.is_modified, session.dirty))
         return takes_implicit(self.commits_reads and not has_changes and not self._has_written())
 
