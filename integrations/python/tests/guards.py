@@ -375,6 +375,15 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
             fenced_update(outer, TOKEN, TABLE, add={"stock": 1}, where={"id": 1})
         self.assertEqual(self.row()[1], 6)
 
+    def test_an_error_ends_the_transaction_that_a_session_has_begun_on_its_connection(self):
+        with sqlalchemy.create_engine(ENGINE_URL, future=True).connect() as connection, warnings.catch_warnings():
+            warnings.simplefilter("ignore", RuntimeWarning)
+            session = sqlalchemy.orm.Session(connection, future=True)
+            session.execute(sqlalchemy.text("SELECT 1"))
+            with self.assertRaises(KeyError), fenced_transaction(session, TOKEN, self.id()):
+                raise KeyError
+            self.assertFalse(connection.in_transaction())
+
     def test_a_transaction_after_a_first_savepoint_warns(self):
         self.database.begin_nested().rollback()
         with self.assertWarnsRegex(RuntimeWarning, "no block has begun"):

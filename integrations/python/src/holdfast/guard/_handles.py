@@ -277,13 +277,24 @@ class _SqlAlchemySession(_SqlAlchemyConnection):
             with super().transaction() as is_own:
                 yield is_own
             return
-        # A rollback of the session would end that transaction too, so the block always gets a savepoint.
+        # A rollback of the session can end that transaction too, so the block always gets a savepoint.
         with one_worker(session) as is_nested:
             ends_session = not is_nested and self._takes_transaction(ExitStack())
-            with session.begin_nested():
-                yield False
+            try:
+                with session.begin_nested():
+                    yield False
+            except BaseException:
+                if ends_session and self._owns_its_transactions():
+                    with suppress(Exception):
+                        session.rollback()
+                raise
             if ends_session:
                 session.commit()
+
+    def _owns_its_transactions(self) -> bool:
+        """Tells whether the session would commit the transaction or savepoint of each of its connections."""
+        transaction = self.database.get_transaction()
+        return transaction is not None and all(it[2] for it in transaction._connections.values())
 
     def _takes_transaction(self, stack: ExitStack) -> bool:
         session = self.database
