@@ -1,4 +1,4 @@
-"""Generates blocks of `async with locks.try_lock(name) as held:`, and runs them while another client holds the lock.
+"""Runs usual and generated blocks of `async with locks.try_lock(name) as held:` while another client holds the lock.
 
 No block may work. A block that tests first, and whose work needs the lock, must not be refused.
 """
@@ -6,6 +6,7 @@ No block may work. A block that tests first, and whose work needs the lock, must
 import asyncio
 import contextlib
 import random
+import sys
 import unittest
 import warnings
 
@@ -13,6 +14,150 @@ from holdfast import NotAcquired, aio
 from holdfast.testing import InMemoryCluster
 
 BLOCKS = 60
+USUAL = "async with locks.try_lock('a') as held:"
+HELPERS = """
+import asyncio, contextlib, logging, sys, time, types
+log, todo, stats, metrics = logging.getLogger("blocks"), [1], {"n": 0}, types.SimpleNamespace(inc=lambda *_: None)
+count, session, state = 0, contextlib.AsyncExitStack, types.SimpleNamespace(log=log)
+async def other(*_, **__): pass
+async def work(*_): write()
+def is_ours(lock): return lock is not None
+def token_of(lock): return lock.token if lock else None
+async def run_if(name, lock=None):
+    if lock: await work()
+async def run_anyway(lock):
+    if not lock: log.info("busy")
+    await work()
+class Job:
+    async def run(self, lock, spare=None):
+        if lock is None: return
+        await work()
+job = Job()
+@contextlib.asynccontextmanager
+async def working():
+    yield await work()
+@contextlib.asynccontextmanager
+async def is_leader():
+    async with locks.try_lock('a') as held:
+        try: yield held is not None
+        finally: log.debug("done")
+"""
+# A block that begins with `async with` brings its own first line.
+GET_NONE = [
+    "if not held or not todo: return []\nawait work()",
+    "if not todo or held is None:\n await other()\n return {'status': 'skipped'}\nawait work()",
+    "if held is None or not todo:\n await asyncio.sleep(0)\n continue\nawait work()",
+    "if held is None or not todo: raise KeyError('busy')\nawait work()",
+    "if not held or await other():\n return await other()\nawait work()",
+    "if held and todo: await work()\nelse: count += 1",
+    "if todo and held: await work()\nelse: stats['n'] += 1",
+    "if held and todo: await work()\nelif stats: await other()\nelse: await other(1)",
+    "if held and todo:\n await work()\n return True\nawait other()\nreturn False",
+    "if held and held.is_held: await work()\nelse: await other()",
+    "if held and todo: await work()\nelse: log.info('skipped %s', todo, extra={'a': 1})",
+    "if held: await work()\nelse:\n metrics.inc('busy')\n await asyncio.sleep(0)\n continue",
+    "if held: await work()\nawait asyncio.sleep(0)",
+    "if held: await work()\nmetrics.inc('ran' if held else 'busy')",
+    "got = held is not None\nif got: await work()",
+    "busy = not held\nif busy: return await other()\nawait work()",
+    "got = bool(held)\nif got is False: return\nawait work()",
+    "go = False\nif held: go = True\nif go: await work()",
+    "if got := held is not None: await work()\nreturn got",
+    "if (lock := held) is None: return\nawait work(lock.token)",
+    "token = held.token if held else None\nif token is None: return await other()\nawait work(token)",
+    "token = held and held.token\nif token: await work(token)",
+    "state.is_leader = held is not None\nif held: await work()",
+    "stats['ran'] = bool(held)\nif held: await work()",
+    "await other(acquired=held is not None)\nif held: await work()",
+    "print('', end='', flush=True)\nif held: await work()",
+    "print(end='', file=sys.stderr)\nif not held: return\nawait work()",
+    "log.info('%d jobs at %s', len(todo), time.time())\nif held: await work()",
+    "state.log.debug(f'got {held!r} for {todo[0]:>3}')\nif held: await work()",
+    "log.debug('got %s' % held if todo else '{}'.format(', '.join(['a'])))\nif held: await work()",
+    "logging.getLogger('blocks').info('trying')\nif held: await work()",
+    "start = time.monotonic()\nif held: await work()\nlog.info('%s', round(time.monotonic() - start, 2))",
+    "tries = 0\ntries += 1\nif held: await work()",
+    "done = []\nif held: done.append(await work())\nreturn {'done': done, 'count': len(done)}",
+    "if not todo: raise ValueError('nothing to do')\nif held: await work()",
+    "try:\n if held: await work()\nexcept ValueError: log.exception('failed')",
+    "try:\n if held: await work()\nexcept Exception as e:\n await other(e)\n raise",
+    "try:\n if not held: return await other()\n await work()\nexcept Exception: await other()",
+    "try:\n log.debug('trying')\n if held: await work()\nexcept Exception: await other()",
+    "try:\n if not held: raise KeyError\n await work()\nexcept KeyError: await other()",
+    "try:\n if not held: return\n await work()\nfinally: log.info('done')",
+    "try:\n if held: await work()\nfinally:\n if held: await work()",
+    "if not held: return\ntry: await work()\nfinally: await work()",
+    "if held:\n try: await work()\n finally:\n  async with session(): await work()\nelse: await other()",
+    "with contextlib.suppress(KeyError):\n if held: await work()",
+    "for it in todo:\n if not held: break\n await work(it)",
+    "while held and held.is_held:\n await work()\n break",
+    "while held: await work()\nreturn 0",
+    "return await work() if held else await other()",
+    "return held and await work()",
+    "held and await work()",
+    "if held: await work()\nreturn bool(held)",
+    "if held: await work()\nreturn {'ran': held is not None}",
+    "if held: await work()\nreturn 'ran' if held else 'skipped', 200",
+    "if not held:\n if not todo: log.info(held.token)\n return\nawait work()",
+    "if is_ours(held): await work()",
+    "await run_if('a', held)",
+    "return await run_if('a', lock=held)",
+    "await job.run(held)",
+    f"{USUAL[:-1]}, locks.try_lock('b') as second:\n if held and second: await work()",
+    "async with locks.try_lock('b') as first, locks.try_lock('a') as held:\n if not first or not held: return\n write()",
+    f"{USUAL[:-1]}, session() as it:\n if not held: return\n await work(it)",
+    "async with is_leader() as leads:\n if leads: await work()",
+    "async with session() as it:\n if await it.enter_async_context(locks.try_lock('a')): await work()\nawait other()",
+]
+if sys.version_info >= (3, 10):
+    GET_NONE += [
+        "match held:\n case None: return await other()\n case _: await work()",
+        "match held:\n case aio.Held(): await work()\n case _: await other()",
+    ]
+GET_NOT_ACQUIRED = [
+    "await work(held)",
+    "await work(held.token)",
+    "await work(token_of(held))",
+    "await run_anyway(held)",
+    "await run_if(held, True)",
+    "await job.run(True, held)",
+    "is_ours(held)\nawait work()",
+    "if not held and not todo: return\nawait work()",
+    "if not held or not todo: log.info('busy')\nawait work()",
+    "if held or todo: await work()",
+    "if held and todo: await other()\nawait work()",
+    "if held and todo: pass\nawait work()",
+    "if held and not todo: return\nawait work()",
+    "if held and await other(): return\nawait work()",
+    "if held and held.lost.is_set(): return await other()\nawait work()",
+    "if held:\n if not todo: return await other()\nawait work()",
+    "if held: await other()\nif held and not todo: return\nawait work()",
+    "while held and todo:\n await other()\nawait work()",
+    "got = held is not None\ngot = True\nif got: await work()",
+    "got = held is not None\nif got is None: return\nawait work()",
+    "held = held or todo\nif held: await work()",
+    "if not held: log.info('busy')\nlog.info('%s', write())",
+    "if not held: log.info('busy')\nprint(await work(), flush=True)",
+    "if not held: log.info('busy')\nawait asyncio.sleep(0, write())",
+    "if not held: log.info('busy')\nstats['n'] += 1",
+    "if not held: log.info('busy')\ncount += 1",
+    "if not held: log.info('busy')\nrows = todo\nrows += [1]",
+    "if not held: log.info('busy')\nawait todo",
+    "if not held: log.info('busy')\n[write() for _ in todo]",
+    "if not held: log.info('busy')\n[write][0]()",
+    "if not held: log.info('busy')\ntry: stats['cached']\nexcept KeyError: await work()",
+    "if not held: log.info('busy')\ntry: state.cached\nexcept AttributeError: await work()",
+    "try:\n if held: return await other()\nexcept KeyError: pass\nawait work()",
+    "try:\n if not held: raise KeyError\nfinally: await work()",
+    f"{USUAL[:-1]}, working():\n if held: pass",
+    f"{USUAL[:-1]}, session():\n await work()",
+    f"{USUAL[:-1]}, locks.try_lock('b') as second:\n if second: await work()",
+    "async with is_leader() as leads:\n if leads is None: return\n await work()",
+    (
+        "async with session() as it:\n with contextlib.suppress(KeyError):\n"
+        "  if not await it.enter_async_context(locks.try_lock('a')): raise KeyError\n await work()"
+    ),
+]
 
 
 def inside(lines):
@@ -57,6 +202,33 @@ def program(choice, is_correct):
 
 
 class TryBlocks(unittest.IsolatedAsyncioTestCase):
+    async def outcome(self, block):
+        """Returns whether the block was refused, whether it got a warning, and whether it worked."""
+        cluster, writes = InMemoryCluster(), []
+        cluster.connect().lease("a", ttl=600)
+        lines = block.split("\n") if block.startswith("async with") else [USUAL, *inside(block.split("\n"))]
+        source = "\n".join([HELPERS, "async def run():", " global count", " for _ in 'a':", *inside(inside(lines))])
+        asyncio.get_running_loop().set_debug(False)
+        async with cluster.connect_async() as locks:
+            names = {"locks": locks, "aio": aio, "write": lambda: writes.append(1)}
+            exec(source, names)  # noqa: S102
+            with warnings.catch_warnings(record=True) as caught:
+                warnings.simplefilter("always")
+                (result,) = await asyncio.gather(names["run"](), return_exceptions=True)
+        if isinstance(result, Exception) and not isinstance(result, (NotAcquired, KeyError)):
+            raise result
+        return isinstance(result, NotAcquired), any("try_lock" in str(it.message) for it in caught), bool(writes)
+
+    async def test_a_usual_block_that_skips_its_work_gets_none(self):
+        for block in GET_NONE:
+            with self.subTest(block):
+                self.assertEqual(await self.outcome(block), (False, False, False))
+
+    async def test_a_similar_block_that_could_work_without_the_lock_is_refused(self):
+        for block in GET_NOT_ACQUIRED:
+            with self.subTest(block):
+                self.assertEqual(await self.outcome(block), (True, True, False))
+
     async def test_no_block_works_without_the_lock_and_no_correct_one_is_refused(self):
         async def other():
             pass
