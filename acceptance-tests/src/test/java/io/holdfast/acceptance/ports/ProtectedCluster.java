@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.client.AccessAdmin;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.PermissionInfo;
-import io.holdfast.jepsen.nemesis.PermissionFaults;
+import io.holdfast.jepsen.process.TestPrincipals;
 import io.holdfast.jepsen.process.ClassArchive;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
@@ -66,7 +66,7 @@ public final class ProtectedCluster implements AutoCloseable {
             }
             try {
                 nodes.heal();
-                PermissionFaults.requireCredentials(nodes);
+                TestPrincipals.requireCredentials(nodes);
                 return new ProtectedCluster(nodes, http);
             } catch (RuntimeException e) {
                 String report = nodes.report();

@@ -24,6 +24,7 @@ import picocli.CommandLine.ScopeType;
             CheckRunCommand.class,
             MatrixCommand.class,
             NeighboursCommand.class,
+            CrowdCommand.class,
             LongRunCommand.class,
             SimulateCommand.class,
             ModelCommand.class

@@ -5,28 +5,25 @@ import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.jepsen.neighbour.ClientPort;
 import io.holdfast.jepsen.neighbour.Factor;
+import io.holdfast.jepsen.neighbour.FullStore;
 import io.holdfast.jepsen.neighbour.NeighbourRound;
 import io.holdfast.jepsen.neighbour.NeighbourRound.Result;
 import io.holdfast.jepsen.neighbour.Noise;
+import io.holdfast.jepsen.neighbour.RenewalOrder;
 import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.jepsen.process.RealCluster;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
+import java.util.Optional;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -41,12 +38,10 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Examples:",
-            "  holdfast-faults neighbours --time 10m --seed 1",
+            "  holdfast-faults neighbours --secure --order --time 10m --seed 1",
             "  holdfast-faults neighbours --port etcd --factors watchers,events --at follower"
         })
 final class NeighboursCommand implements Callable<ExitCode> {
-    private static final int SHOWN_VIOLATIONS = 4;
-
     @Spec
     private CommandSpec spec;
 
@@ -105,10 +100,25 @@ final class NeighboursCommand implements Callable<ExitCode> {
     private long seed = ThreadLocalRandom.current().nextInt(1_000_000);
 
     @Option(
-            names = "--checkout",
-            paramLabel = "DIR",
-            description = "Starts the nodes from another built checkout, such as that of a release.")
-    private @Nullable Path checkout;
+            names = "--secure",
+            description = "Uses TLS at all ports, and limited principals for the neighbour and the quiet clients.")
+    private boolean isSecure;
+
+    @Option(
+            names = "--full-store",
+            description = "Fills " + FullStore.FILLED_PERCENT
+                    + " %% of the store before each round, and lets the neighbour add " + FullStore.NEIGHBOUR_PERCENT
+                    + " %%. Needs --secure.")
+    private boolean hasFullStore;
+
+    @Option(
+            names = "--order",
+            description =
+                    "Before the rounds, counts the log entries that pass a renewal. With --time 0s, does only that.")
+    private boolean checksOrder;
+
+    @Mixin
+    private NodeCheckout checkout = new NodeCheckout();
 
     @Option(
             names = "--out",
@@ -120,35 +130,61 @@ final class NeighboursCommand implements Callable<ExitCode> {
     @Override
     public ExitCode call() {
         List<Noise> plan = plan();
-        JavaCommand java = JavaCommand.likeTheLauncher(classPath());
+        JavaCommand java = checkout.java();
         Printer.note("seed " + seed + ", " + plan.size() + " rounds");
         Random random = new Random(seed);
+        boolean isInOrder = !checksOrder || checkOrder(java);
         List<Result> results = new ArrayList<>();
         long began = System.nanoTime();
         while (hasNext(plan, results, began)) {
-            Path folder = out.resolve(seed + "-" + System.currentTimeMillis()).toAbsolutePath();
-            try (RealCluster cluster = NeighbourRound.startCluster(folder, java)) {
+            try (RealCluster cluster = startCluster(java)) {
+                Optional<FullStore> store = hasFullStore ? Optional.of(new FullStore(cluster)) : Optional.empty();
                 Result result;
                 do {
+                    store.ifPresent(FullStore::adjust);
                     Noise noise = plan.get(results.size());
                     NeighbourRound next = new NeighbourRound(cluster, noise, Duration.ofSeconds(ttlSeconds), random);
                     next.run(round);
+                    next.measureLiveHeap();
                     result = next.finish();
                     results.add(result);
-                    print(result, began);
+                    NeighbourTables.printRound(result, Duration.ofNanos(System.nanoTime() - began));
                 } while (result.isClean() && hasNext(plan, results, began));
-                if (!result.violations().isEmpty()) {
-                    cluster.keepFolder();
-                    Printer.result("    logs: " + folder);
-                }
+                keepIfBroken(cluster, result.violations());
             }
         }
-        printTable(results);
-        return results.stream()
-                        .allMatch(
-                                it -> it.violations().isEmpty() && !it.effect().isEmpty())
-                ? ExitCode.YES
-                : ExitCode.NO;
+        if (results.isEmpty()) {
+            return isInOrder ? ExitCode.YES : ExitCode.NO;
+        }
+        boolean lacksMetrics = results.stream().allMatch(it -> it.checkedRenewals() == 0);
+        if (lacksMetrics) {
+            Printer.result("the metrics of the nodes counted no renewals, so the rounds could not check their order");
+        }
+        NeighbourTables.printSummary(results);
+        boolean areKept = results.stream()
+                .allMatch(it -> it.violations().isEmpty() && !it.effect().isEmpty());
+        return isInOrder && areKept && !(lacksMetrics && checkout.isThisCheckout()) ? ExitCode.YES : ExitCode.NO;
+    }
+
+    private RealCluster startCluster(JavaCommand java) {
+        Path folder = out.resolve(seed + "-" + System.currentTimeMillis()).toAbsolutePath();
+        return NeighbourRound.startCluster(folder, java, isSecure);
+    }
+
+    private boolean checkOrder(JavaCommand java) {
+        try (RealCluster cluster = startCluster(java)) {
+            RenewalOrder.Counts counts = RenewalOrder.check(cluster, new Random(seed));
+            NeighbourTables.printOrder(counts);
+            keepIfBroken(cluster, counts.violations());
+            return counts.violations().isEmpty();
+        }
+    }
+
+    private static void keepIfBroken(RealCluster cluster, List<String> violations) {
+        if (!violations.isEmpty()) {
+            cluster.keepFolder();
+            Printer.result("    logs: " + cluster.folder());
+        }
     }
 
     private boolean hasNext(List<Noise> plan, List<Result> results, long began) {
@@ -167,6 +203,10 @@ final class NeighboursCommand implements Callable<ExitCode> {
         requireAmong("--at", place == null ? List.of() : List.of(place), List.of("leader", "follower"));
         if (ttlSeconds < 4 || ttlSeconds > NeighbourRound.MAX_TTL_SECONDS || !(scale >= 0 && scale <= 10)) {
             throw usage("--ttl must be 4 to 40, and --scale 0 to 10");
+        }
+        if (hasFullStore && !isSecure) {
+            throw usage(
+                    "--full-store needs --secure: only the share of its principal keeps the neighbour from the last room");
         }
         List<Noise> plan = Noise.all(new Random(seed), scale).stream()
                 .filter(noise -> ports.isEmpty() || ports.contains(noise.port().title()))
@@ -189,70 +229,7 @@ final class NeighboursCommand implements Callable<ExitCode> {
         }
     }
 
-    private String classPath() {
-        if (checkout == null) {
-            return JavaCommand.likeThisJvm().classPath();
-        }
-        Path jars = checkout.resolve("cli/target/holdfast/lib").toAbsolutePath();
-        if (!Files.isDirectory(jars)) {
-            throw usage(jars + " does not exist; run ./mvnw package -Dmaven.test.skip in " + checkout);
-        }
-        return jars + "/*";
-    }
-
     private ParameterException usage(String message) {
         return new ParameterException(spec.commandLine(), message);
-    }
-
-    private static void print(Result result, long began) {
-        Printer.result(String.format(
-                Locale.ROOT,
-                "%4d s  %-6s  %s%n    pause %s (%s), renewal %s, heap %d MiB; %s",
-                Duration.ofNanos(System.nanoTime() - began).toSeconds(),
-                result.violations().isEmpty() ? "ok" : "BROKEN",
-                result.noise(),
-                seconds(result.longestPause()),
-                result.victim(),
-                seconds(result.longestRenewal()),
-                result.peakHeapMib(),
-                result.effect().isEmpty() ? "the neighbour got NO ANSWER" : result.effect()));
-        List<String> violations = result.violations();
-        violations.stream().limit(SHOWN_VIOLATIONS).forEach(violation -> Printer.result("    " + violation));
-        if (violations.size() > SHOWN_VIOLATIONS) {
-            Printer.result("    and " + (violations.size() - SHOWN_VIOLATIONS) + " more");
-        }
-    }
-
-    private static void printTable(List<Result> results) {
-        Printer.result("\n| port | rounds | broken | worst neighbour | longest pause | longest renewal | peak heap |");
-        Printer.result("|---".repeat(7) + "|");
-        results.stream()
-                .collect(Collectors.groupingBy(it -> it.noise().port(), TreeMap::new, Collectors.toList()))
-                .forEach((port, rounds) -> {
-                    Result worst = Collections.max(
-                            rounds,
-                            Comparator.comparing((Result it) -> !it.violations().isEmpty())
-                                    .thenComparing(Result::longestPause));
-                    Printer.result(String.format(
-                            Locale.ROOT,
-                            "| %s | %d | %d | %s | %s | %s | %d MiB |",
-                            port.title(),
-                            rounds.size(),
-                            rounds.stream()
-                                    .filter(it -> !it.violations().isEmpty())
-                                    .count(),
-                            worst.noise().description(),
-                            longest(rounds, Result::longestPause),
-                            longest(rounds, Result::longestRenewal),
-                            rounds.stream().mapToInt(Result::peakHeapMib).max().orElseThrow()));
-                });
-    }
-
-    private static String longest(List<Result> rounds, Function<Result, Duration> time) {
-        return seconds(rounds.stream().map(time).max(Duration::compareTo).orElseThrow());
-    }
-
-    private static String seconds(Duration duration) {
-        return String.format(Locale.ROOT, "%.1f s", duration.toMillis() / 1_000.0);
     }
 }

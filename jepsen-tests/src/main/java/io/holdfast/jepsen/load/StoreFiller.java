@@ -68,6 +68,10 @@ public final class StoreFiller {
     private final Content content;
     private final long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     private final AtomicInteger steps = new AtomicInteger();
+
+    /** The number of steps whose data was removed again, from the first on. */
+    private final AtomicInteger removed = new AtomicInteger();
+
     private volatile NodeProcess leader;
     private volatile long leaseTime;
     private volatile boolean isFull;
@@ -92,21 +96,42 @@ public final class StoreFiller {
         return steps.get();
     }
 
+    /**
+     * Adds or removes data until the store has a size. Only for sessions and keys.
+     *
+     * @param goalMib the size
+     * @param usedMib returns the present size of the store
+     * @return false if the store refused data or did not answer
+     */
+    public boolean resize(int goalMib, IntSupplier usedMib) {
+        while (!hasFailed && removed.get() < steps.get() && usedMib.getAsInt() > goalMib) {
+            repeat(removed.getAndIncrement(), this::remove);
+        }
+        while (!hasFailed && !isFull && usedMib.getAsInt() < goalMib) {
+            findLeader();
+            int end = steps.get() + content.threads;
+            inParallel(steps, () -> end, this::add);
+        }
+        return !hasFailed && !isFull;
+    }
+
     /** {@return whether all data was removed again} Only for sessions and keys. */
     public boolean empty() {
         hasFailed = false;
-        inParallel(new AtomicInteger(), steps::get, step -> {
-            if (content == Content.REDIS_VALUES) {
-                return redis("DEL", "filler/" + step).startsWith(":");
-            }
-            var unused = leader.wire()
-                    .sessions(CALL_TIMEOUT)
-                    .closeSession(CloseSessionRequest.newBuilder()
-                            .setSessionId(session(step))
-                            .build());
-            return true;
-        });
+        inParallel(removed, steps::get, this::remove);
         return !hasFailed;
+    }
+
+    private boolean remove(int step) {
+        if (content == Content.REDIS_VALUES) {
+            return redis("DEL", "filler/" + step).startsWith(":");
+        }
+        var unused = leader.wire()
+                .sessions(CALL_TIMEOUT)
+                .closeSession(CloseSessionRequest.newBuilder()
+                        .setSessionId(session(step))
+                        .build());
+        return true;
     }
 
     private void inParallel(AtomicInteger next, IntSupplier end, IntPredicate action) {

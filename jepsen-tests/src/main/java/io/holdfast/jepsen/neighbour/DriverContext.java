@@ -2,6 +2,7 @@ package io.holdfast.jepsen.neighbour;
 
 import io.holdfast.jepsen.wire.PipelinedLine;
 import io.holdfast.jepsen.wire.PipelinedLine.Traffic;
+import io.holdfast.jepsen.wire.WireCredentials;
 import io.holdfast.jepsen.wire.WireRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,12 +18,13 @@ final class DriverContext implements AutoCloseable {
     /** So many requests of a preparation are sent at a time. */
     private static final int WINDOW = 500;
 
-    private final String address;
+    private final WireCredentials credentials;
     private final String prefix;
     private final ToIntFunction<Factor> amounts;
     private final Duration timeout;
     private final Traffic traffic = new Traffic();
     private final Set<PipelinedLine> lines = ConcurrentHashMap.newKeySet();
+    private volatile String address;
 
     /**
      * Does not connect yet.
@@ -30,11 +32,27 @@ final class DriverContext implements AutoCloseable {
      * @param prefix starts all names of the client; letters, digits and hyphens that no other client uses
      * @param timeout for each answer
      */
-    DriverContext(String address, String prefix, ToIntFunction<Factor> amounts, Duration timeout) {
+    DriverContext(
+            String address,
+            WireCredentials credentials,
+            String prefix,
+            ToIntFunction<Factor> amounts,
+            Duration timeout) {
         this.address = address;
+        this.credentials = credentials;
         this.prefix = prefix;
         this.amounts = amounts;
         this.timeout = timeout;
+    }
+
+    /** Closes all connections. New ones go to another node. */
+    void moveTo(String newAddress) {
+        close();
+        address = newAddress;
+    }
+
+    WireCredentials credentials() {
+        return credentials;
     }
 
     int amount(Factor factor) {
@@ -66,7 +84,7 @@ final class DriverContext implements AutoCloseable {
     /** Connects a line, which {@link #close} closes. */
     PipelinedLine connect(PipelinedLine line) throws IOException {
         lines.add(line);
-        line.connect(address, timeout);
+        line.connect(address, credentials, timeout);
         return line;
     }
 

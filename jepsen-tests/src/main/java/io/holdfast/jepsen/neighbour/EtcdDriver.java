@@ -137,6 +137,11 @@ final class EtcdDriver implements PortDriver {
     }
 
     @Override
+    public WireRequest ping() {
+        return request("KV/Range", RangeRequest.newBuilder().setKey(key("health")));
+    }
+
+    @Override
     public void release(PipelinedLine line, String name) throws IOException {
         var unused = line.call(revoke(name), context.timeout());
     }

@@ -120,6 +120,11 @@ final class KeeperDriver implements PortDriver {
     }
 
     @Override
+    public WireRequest ping() {
+        return KeeperLine.PING;
+    }
+
+    @Override
     public void release(PipelinedLine line, String name) throws IOException {
         var unused = line.call(delete(quietPath(name)), context.timeout());
     }

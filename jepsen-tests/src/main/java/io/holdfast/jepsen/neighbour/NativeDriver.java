@@ -102,9 +102,10 @@ final class NativeDriver implements PortDriver {
         }
         try {
             return call.path().contains("?")
-                    ? HttpLine.get("/v1/" + call.path())
+                    ? HttpLine.get("/v1/" + call.path(), context.credentials())
                     : HttpLine.post(
                             "/v1/" + call.path(),
+                            context.credentials(),
                             JsonFormat.printer()
                                     .omittingInsignificantWhitespace()
                                     .print(call.message()));
@@ -183,6 +184,11 @@ final class NativeDriver implements PortDriver {
 
     private static boolean has(ByteString json, String field) {
         return json.toStringUtf8().contains('"' + field + '"');
+    }
+
+    @Override
+    public WireRequest ping() {
+        return encode("ClusterService/GetNodeStatus", "node?digest=false", GetNodeStatusRequest.newBuilder());
     }
 
     @Override

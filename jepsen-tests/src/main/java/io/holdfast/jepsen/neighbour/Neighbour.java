@@ -2,6 +2,7 @@ package io.holdfast.jepsen.neighbour;
 
 import io.holdfast.jepsen.wire.PipelinedLine;
 import io.holdfast.jepsen.wire.PipelinedLine.Traffic;
+import io.holdfast.jepsen.wire.WireCredentials;
 import io.holdfast.jepsen.wire.WireRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -70,9 +71,9 @@ final class Neighbour {
     }
 
     /** Starts the noise. */
-    Neighbour(Noise noise, String address, String prefix) {
+    Neighbour(Noise noise, String address, WireCredentials credentials, String prefix) {
         this.noise = noise;
-        context = new DriverContext(address, prefix, noise::amount, ANSWER_TIMEOUT);
+        context = new DriverContext(address, credentials, prefix, noise::amount, ANSWER_TIMEOUT);
         driver = noise.port().driver(context);
         start(this::run);
     }

@@ -2,6 +2,7 @@ package io.holdfast.jepsen.neighbour;
 
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.WireCredentials;
 import io.holdfast.jepsen.wire.WireRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,7 +46,8 @@ public final class PassingClients {
         try {
             for (int number = 0; ; number++) {
                 String prefix = String.join("-", "passing", port.title(), node.id(), Integer.toString(number));
-                try (DriverContext context = new DriverContext(port.address(node), prefix, Factor::small, TTL)) {
+                try (DriverContext context =
+                        new DriverContext(port.address(node), WireCredentials.PLAIN, prefix, Factor::small, TTL)) {
                     runClient(context, number);
                     served.incrementAndGet();
                 } catch (IOException e) {

@@ -22,6 +22,14 @@ interface PortDriver {
     /** {@return whether the lock is still held} */
     boolean renew(PipelinedLine line, String name, Duration ttl) throws IOException;
 
+    /** {@return whether the lock is still held} Renews it with a script that checks the owner. */
+    default boolean renewByScript(PipelinedLine line, String name, Duration ttl) throws IOException {
+        throw new UnsupportedOperationException("this protocol has no scripts");
+    }
+
+    /** {@return the cheap request with which an idle client keeps its connection} */
+    WireRequest ping();
+
     void release(PipelinedLine line, String name) throws IOException;
 
     /**

@@ -1,10 +1,15 @@
 package io.holdfast.jepsen.neighbour;
 
+import io.holdfast.jepsen.neighbour.EventTimes.Interval;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.WireCredentials;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,13 +19,15 @@ import org.jspecify.annotations.Nullable;
 final class QuietClient {
     private static final int PAUSE_MILLIS = 200;
 
-    private final ClientPort port;
+    private final QuietRole role;
     private final NodeProcess node;
-    private final boolean isHolder;
     private final Duration ttl;
     private final DriverContext context;
     private final PortDriver driver;
     private final Thread thread;
+
+    /** The steps that succeeded at their first attempt. */
+    private final Queue<Interval> undisturbedSteps = new ConcurrentLinkedQueue<>();
 
     /** When the first attempt at the present step began. */
     private volatile long stepBeganNanos = System.nanoTime();
@@ -38,26 +45,33 @@ final class QuietClient {
     private int attempts;
 
     /** Starts the client. */
-    QuietClient(ClientPort port, NodeProcess node, boolean isHolder, Duration ttl, String prefix) {
-        this.port = port;
+    QuietClient(QuietRole role, NodeProcess node, WireCredentials credentials, Duration ttl, String prefix) {
+        this.role = role;
         this.node = node;
-        this.isHolder = isHolder;
         this.ttl = ttl;
-        String unique = String.join("-", prefix, port.title(), node.id(), isHolder ? "holds" : "takes");
-        context = new DriverContext(port.address(node), unique, Factor::small, ttl);
+        ClientPort port = role.port();
+        String unique = String.join(
+                "-", prefix, port.title(), node.id(), role.task().name().replace('_', '-'));
+        context = new DriverContext(port.address(node), credentials, unique, Factor::small, ttl);
         driver = port.driver(context);
         thread = Thread.ofPlatform().daemon().name(unique).start(this::run);
     }
 
     private void run() {
         try (context) {
+            boolean isRetry = false;
             while (true) {
                 long began = System.nanoTime();
-                if (attempt()) {
+                boolean isServed = attempt();
+                if (isServed) {
                     longestPauseNanos = longestPause().toNanos();
+                    if (!isRetry) {
+                        undisturbedSteps.add(new Interval(began, System.nanoTime()));
+                    }
                     stepBeganNanos = System.nanoTime() + PAUSE_MILLIS * 1_000_000L;
                     servedNanos = began;
                 }
+                isRetry = !isServed;
                 Thread.sleep(PAUSE_MILLIS);
             }
         } catch (InterruptedException e) {
@@ -72,12 +86,12 @@ final class QuietClient {
             if (held == null) {
                 String name = "lock-" + attempts++;
                 driver.acquire(open, name, ttl);
-                if (isHolder) {
+                if (role.isHolder()) {
                     held = name;
                 } else {
                     driver.release(open, name);
                 }
-            } else if (!driver.renew(open, held, ttl)) {
+            } else if (!renew(open, held)) {
                 hasLostLock = true;
                 held = null;
             }
@@ -87,6 +101,19 @@ final class QuietClient {
             context.close();
             return false;
         }
+    }
+
+    private boolean renew(PipelinedLine open, String name) throws IOException {
+        return role.task() == QuietRole.Task.RENEW_BY_SCRIPT
+                ? driver.renewByScript(open, name, ttl)
+                : driver.renew(open, name, ttl);
+    }
+
+    /** {@return the steps that began after a time and needed no retry} */
+    List<Interval> stepsSince(long nanoTime) {
+        return undisturbedSteps.stream()
+                .filter(step -> step.fromNanos() - nanoTime > 0)
+                .toList();
     }
 
     boolean wasServedSince(long nanoTime) {
@@ -106,12 +133,12 @@ final class QuietClient {
         return longestPause().compareTo(ttl.plus(margin)) > 0;
     }
 
-    boolean isHolder() {
-        return isHolder;
+    QuietRole role() {
+        return role;
     }
 
-    boolean isHolderAt(NodeProcess other) {
-        return isHolder && node == other;
+    boolean isAt(NodeProcess other) {
+        return node == other;
     }
 
     /** Forgets the pauses and losses so far. */
@@ -126,7 +153,7 @@ final class QuietClient {
             return Optional.of(this + " lost its lock");
         }
         return wasLateBy(Duration.ZERO)
-                ? Optional.of(this + (isHolder ? " could not renew its lock" : " got no lock") + " for "
+                ? Optional.of(this + (role.isHolder() ? " could not renew its lock" : " got no lock") + " for "
                         + longestPause().toSeconds() + " s (" + lastError + ")")
                 : Optional.empty();
     }
@@ -137,6 +164,7 @@ final class QuietClient {
 
     @Override
     public String toString() {
-        return "the " + port.title() + " client at " + node.id();
+        return "the " + role.port().title() + (role.task() == QuietRole.Task.RENEW_BY_SCRIPT ? " script" : "")
+                + " client at " + node.id();
     }
 }

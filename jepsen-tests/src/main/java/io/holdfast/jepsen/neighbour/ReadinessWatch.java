@@ -4,6 +4,7 @@ import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RepeatedAction;
 import io.holdfast.jepsen.wire.HttpLine;
 import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.WireCredentials;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -16,6 +17,7 @@ final class ReadinessWatch {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private final NodeProcess node;
+    private final WireCredentials credentials;
     private final RepeatedAction polling;
     private volatile Optional<String> violation = Optional.empty();
 
@@ -25,8 +27,9 @@ final class ReadinessWatch {
      * @param holders the quiet clients of the node that only renew, which a node that is ready has no reason to refuse
      * @param grace how long a node may take to notice that a port does not serve
      */
-    ReadinessWatch(NodeProcess node, List<QuietClient> holders, Duration grace) {
+    ReadinessWatch(NodeProcess node, WireCredentials credentials, List<QuietClient> holders, Duration grace) {
         this.node = node;
+        this.credentials = credentials;
         polling = new RepeatedAction(() -> {
             for (QuietClient holder : holders) {
                 Duration pause = holder.presentPause();
@@ -44,8 +47,8 @@ final class ReadinessWatch {
 
     private boolean isReady() {
         try (HttpLine line = new HttpLine(new PipelinedLine.Traffic())) {
-            line.connect(node.httpAddress(), TIMEOUT);
-            var unused = line.call(HttpLine.get("/readyz"), TIMEOUT);
+            line.connect(node.httpAddress(), credentials, TIMEOUT);
+            var unused = line.call(HttpLine.get("/readyz", credentials), TIMEOUT);
             return true;
         } catch (IOException e) {
             return false;

@@ -11,6 +11,7 @@ import io.holdfast.jepsen.wire.RespLine;
 import io.holdfast.jepsen.wire.WireRequest;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -51,6 +52,10 @@ final class RedisDriver implements PortDriver {
     private static final String RELEASE_ALL = "for i = 1, tonumber(ARGV[3]) do local key = ARGV[2] .. (100000 + i)"
             + " redis.call('del', key) redis.call('publish', ARGV[1], key) end";
 
+    private static final String RENEW = "if redis.call('get', KEYS[1]) == ARGV[1] then"
+            + " return redis.call('pexpire', KEYS[1], ARGV[2]) end return 0";
+
+    private static final String OWNER = "owner";
     private static final String TTL = Long.toString(Neighbour.TTL.toMillis());
 
     private final DriverContext context;
@@ -65,7 +70,7 @@ final class RedisDriver implements PortDriver {
     }
 
     private static WireRequest lock(String key, Duration ttl) {
-        return command("SET", key, "owner", "NX", "PX", Long.toString(ttl.toMillis()));
+        return command("SET", key, OWNER, "NX", "PX", Long.toString(ttl.toMillis()));
     }
 
     private String call(PipelinedLine line, WireRequest request) throws IOException {
@@ -86,6 +91,17 @@ final class RedisDriver implements PortDriver {
     }
 
     @Override
+    public boolean renewByScript(PipelinedLine line, String name, Duration ttl) throws IOException {
+        return call(line, command("EVAL", RENEW, "1", context.name(name), OWNER, Long.toString(ttl.toMillis())))
+                .equals(":1");
+    }
+
+    @Override
+    public WireRequest ping() {
+        return command("PING");
+    }
+
+    @Override
     public void release(PipelinedLine line, String name) throws IOException {
         var unused = call(line, command("DEL", context.name(name)));
     }
@@ -97,6 +113,7 @@ final class RedisDriver implements PortDriver {
 
     @Override
     public void prepare(PipelinedLine line) throws IOException {
+        context.run(line, lock(context.name("busy"), Neighbour.TTL));
         int bytes = context.amount(Factor.ANSWER_SIZE);
         int piece = Math.min(bytes, VALUE_BYTES);
         context.run(line, bytes / piece, i -> command("APPEND", context.name("answer"), "v".repeat(piece)));
@@ -135,13 +152,26 @@ final class RedisDriver implements PortDriver {
                 nCopies(count, command("SET", context.name("request"), "v".repeat(context.amount(kind))));
             case ANSWER_SIZE -> nCopies(count, command("GET", context.name("answer")));
             case WORK ->
-                nCopies(
-                        count,
-                        joined(
-                                List.of("EVAL_RO", "return #redis.call('sunion', unpack(KEYS))", "" + SETS_PER_UNION),
-                                nCopies(SETS_PER_UNION, context.name("set-" + variant))));
+                nCopies(count, variant % 2 == 0 ? readOnlyWork(variant) : workOfHolder(variant, SETS_PER_UNION));
             default -> nCopies(count * context.amount(kind), command("PEXPIRE", context.name("gone"), TTL));
         };
+    }
+
+    private WireRequest readOnlyWork(int set) {
+        return joined(
+                List.of("EVAL_RO", "return #redis.call('sunion', unpack(KEYS))", "" + SETS_PER_UNION),
+                nCopies(SETS_PER_UNION, context.name("set-" + set)));
+    }
+
+    /**
+     * {@return a script that unites copies of a set; it looks like a renewal, because it names a lock and its owner}
+     */
+    WireRequest workOfHolder(int set, int copies) {
+        List<String> words = new ArrayList<>(List.of(
+                "EVAL", "return #redis.call('sunion', unpack(KEYS, 2))", "" + (1 + copies), context.name("busy")));
+        words.addAll(nCopies(copies, context.name("set-" + set)));
+        words.add(OWNER);
+        return command(words);
     }
 
     @Override
@@ -179,6 +209,6 @@ final class RedisDriver implements PortDriver {
     public void cleanUp(PipelinedLine line, int stored) throws IOException {
         context.run(line, stored, i -> command("DEL", context.name("data-" + i)));
         context.run(line, ALPHABETS.size(), i -> command("DEL", context.name("set-" + i)));
-        context.run(line, command("DEL", context.name("answer"), context.name("request")));
+        context.run(line, command("DEL", context.name("answer"), context.name("request"), context.name("busy")));
     }
 }

@@ -18,7 +18,10 @@ public final class Nemeses {
     /** Loses acknowledged changes and stops all nodes, so it runs alone, and only with the workload {@code holders}. */
     public static final String RESTORE = "restore";
 
-    /** Needs a cluster that {@linkplain PermissionFaults#requireCredentials requires credentials}. */
+    /**
+     * Needs a cluster that {@linkplain io.holdfast.jepsen.process.TestPrincipals#requireCredentials requires
+     * credentials}.
+     */
     public static final String PERMISSIONS = "permissions-restart";
 
     /** New locks are refused meanwhile. */

@@ -1,21 +1,14 @@
 package io.holdfast.jepsen.nemesis;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.process.RepeatedAction;
-import io.holdfast.jepsen.wire.HarnessToken;
+import io.holdfast.jepsen.process.TestPrincipals;
 import io.holdfast.jepsen.wire.RedisLine;
 import io.holdfast.jepsen.wire.WireConnection;
-import io.holdfast.server.backup.Sha256;
-import io.holdfast.v1.AccessRule;
-import io.holdfast.v1.AccessServiceGrpc;
 import io.holdfast.v1.AcquireRequest;
-import io.holdfast.v1.ChangeAccessRequest;
 import io.holdfast.v1.ListLocksRequest;
 import io.holdfast.v1.Owner;
 import java.time.Duration;
@@ -23,7 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -31,24 +23,13 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /** Restarts of a cluster with permissions, while clients that have none try all the time. */
-public final class PermissionFaults {
+final class PermissionFaults {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration PAUSE = Duration.ofMillis(20);
     private static final String FORMER = "former";
 
     private PermissionFaults() {}
-
-    /** Makes the clients of the harness administrators, and refuses requests without credentials from then on. */
-    public static void requireCredentials(RealCluster cluster) {
-        // From its first principal on, the cluster refuses tokens that it does not know.
-        try (WireConnection anonymous =
-                new WireConnection(cluster.leader().listens().endpoint(), Optional.empty())) {
-            createAdministrator(() -> anonymous, "harness", HarnessToken.VALUE);
-        }
-        change(() -> cluster.leader().wire(), ChangeAccessRequest.newBuilder().setIsRequired(true));
-        cluster.heal();
-    }
 
     /**
      * An access token is in the snapshots, and its removal only in the log. All nodes are killed. One starts alone, and
@@ -57,13 +38,12 @@ public final class PermissionFaults {
     static Nemesis restartAll() {
         return (targets, random) -> {
             RealCluster cluster = targets.cluster();
-            Supplier<WireConnection> leader = () -> cluster.leader().wire();
             String removed = "removed-token-" + Long.toHexString(random.nextLong());
             targets.heal();
-            createAdministrator(leader, FORMER, removed);
+            TestPrincipals.createAdministrator(cluster, FORMER, removed);
             targets.heal();
             cluster.nodes().forEach(ClusterFaults::takeSnapshot);
-            change(leader, ChangeAccessRequest.newBuilder().setDeletePrincipal(FORMER));
+            TestPrincipals.delete(cluster, FORMER);
             targets.heal();
 
             Set<String> served = new ConcurrentSkipListSet<>();
@@ -91,32 +71,6 @@ public final class PermissionFaults {
                     },
                     served);
         };
-    }
-
-    private static void createAdministrator(Supplier<WireConnection> node, String name, String token) {
-        change(
-                node,
-                ChangeAccessRequest.newBuilder()
-                        .setSetPermissions(ChangeAccessRequest.SetPermissions.newBuilder()
-                                .setName(name)
-                                .addPermissions(AccessRule.newBuilder().setPermission(AccessRule.Permission.ADMIN))));
-        change(
-                node,
-                ChangeAccessRequest.newBuilder()
-                        .setAddToken(ChangeAccessRequest.TokenChange.newBuilder()
-                                .setName(name)
-                                .setSha256(ByteString.copyFrom(Sha256.start().digest(token.getBytes(UTF_8))))));
-    }
-
-    /** Retries, because other faults can be present. */
-    private static void change(Supplier<WireConnection> node, ChangeAccessRequest.Builder change) {
-        Awaitility.await("a change of permissions")
-                .atMost(TIMEOUT)
-                .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-                .until(() -> AccessServiceGrpc.newBlockingStub(node.get().channel())
-                        .withDeadlineAfter(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                        .changeAccess(change.build())
-                        .hasHeader());
     }
 
     /** A client of one node without valid credentials. It reads and acquires, at the client port and the Redis port. */

@@ -2,6 +2,7 @@ package io.holdfast.jepsen.process;
 
 import io.holdfast.jepsen.network.NodeAddress;
 import io.holdfast.jepsen.network.Site;
+import io.holdfast.jepsen.wire.HarnessToken;
 import io.holdfast.jepsen.wire.WireConnection;
 import io.holdfast.v1.GetNodeStatusResponse;
 import java.io.IOException;
@@ -85,10 +86,15 @@ public final class NodeProcess extends ManagedProcess {
 
     /** {@return a new connection like {@link #wire()}, which the caller must close} */
     public WireConnection connect() {
+        return connect(Optional.of(HarnessToken.VALUE));
+    }
+
+    /** {@return the same with another access token, or with none} */
+    WireConnection connect(Optional<String> token) {
         String endpoint = listens().endpoint();
         return extras.authority()
-                .map(authority -> WireConnection.withTls(endpoint, authority))
-                .orElseGet(() -> new WireConnection(endpoint));
+                .map(authority -> WireConnection.withTls(endpoint, authority, token))
+                .orElseGet(() -> new WireConnection(endpoint, token));
     }
 
     /** {@return a connection to it that no network fault disturbs} */

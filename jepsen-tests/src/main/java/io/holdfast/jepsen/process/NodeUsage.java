@@ -42,8 +42,17 @@ public final class NodeUsage {
 
     /** {@return the number and size of the live objects of each class, after a garbage collection} */
     public static String histogram(NodeProcess node) {
+        return jcmd(node, "GC.class_histogram");
+    }
+
+    /** Runs a full garbage collection, which stops all threads of the node meanwhile. */
+    public static void collectGarbage(NodeProcess node) {
+        var unused = jcmd(node, "GC.run");
+    }
+
+    private static String jcmd(NodeProcess node, String command) {
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        return SystemCommand.run(jcmd, Long.toString(node.pid()), "GC.class_histogram");
+        return SystemCommand.run(jcmd, Long.toString(node.pid()), command);
     }
 
     /** {@return the number of open files and sockets} */

@@ -46,10 +46,11 @@ public final class RealCluster implements AutoCloseable {
     /** In the settings, makes each node write its output to a {@link NodeProcess#logPipe()}. */
     public static final String WITH_LOG_PIPE = "# with a pipe for the log\n";
 
+    /** In the settings, makes each node use TLS at all ports, with a certificate of {@link #authority()}. */
+    public static final String WITH_TLS = "# with TLS\n";
+
     /** The main class of the command {@code holdfast}. */
     public static final String MAIN = "io.holdfast.cli.Main";
-
-    private static final String WITH_TLS = "# with TLS\n";
 
     /** A JVM starts slowly if others use the same processors. */
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);

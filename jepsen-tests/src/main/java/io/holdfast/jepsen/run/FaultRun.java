@@ -18,7 +18,6 @@ import io.holdfast.jepsen.nemesis.FaultTargets;
 import io.holdfast.jepsen.nemesis.FaultTiming;
 import io.holdfast.jepsen.nemesis.InjectedFault;
 import io.holdfast.jepsen.nemesis.Nemeses;
-import io.holdfast.jepsen.nemesis.PermissionFaults;
 import io.holdfast.jepsen.network.ClockedNetwork;
 import io.holdfast.jepsen.network.Network;
 import io.holdfast.jepsen.network.NetworkHost;
@@ -28,6 +27,7 @@ import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.PowerSupply;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.process.SmallDisk;
+import io.holdfast.jepsen.process.TestPrincipals;
 import io.holdfast.jepsen.spec.TraceCheck;
 import io.holdfast.jepsen.wire.HarnessToken;
 import java.io.IOException;
@@ -169,7 +169,7 @@ public final class FaultRun {
             EvidenceFolder evidence)
             throws IOException, InterruptedException {
         if (spec.nemeses().contains(Nemeses.PERMISSIONS)) {
-            PermissionFaults.requireCredentials(cluster);
+            TestPrincipals.requireCredentials(cluster);
         }
         long origin = System.nanoTime();
         List<FaultTiming> plan = FaultTiming.plan(spec.nemeses(), Duration.ofSeconds(spec.seconds()), spec.seed());

@@ -51,6 +51,7 @@ public final class GrpcLine extends PipelinedLine {
     private volatile int maxStreams = Integer.MAX_VALUE;
     private volatile boolean hasSettings;
     private int nextStream = 1;
+    private WireCredentials credentials = WireCredentials.PLAIN;
 
     // Only for the thread that reads.
     private final Map<Integer, ByteString> beginnings = new HashMap<>();
@@ -72,7 +73,13 @@ public final class GrpcLine extends PipelinedLine {
     }
 
     @Override
-    void greet(Duration timeout) throws IOException {
+    List<String> applicationProtocols() {
+        return List.of("h2");
+    }
+
+    @Override
+    void greet(WireCredentials credentials, Duration timeout) throws IOException {
+        this.credentials = credentials;
         output().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII));
         ByteBuffer setting =
                 ByteBuffer.allocate(6).putShort((short) INITIAL_WINDOW).putInt(LARGE_WINDOW);
@@ -116,16 +123,16 @@ public final class GrpcLine extends PipelinedLine {
     }
 
     /** Literal fields, which need no table of HPACK. Each text must be shorter than 127 bytes. */
-    private static ByteString headers(String path) {
+    private ByteString headers(String path) {
         StringBuilder block = new StringBuilder();
         for (String field : List.of(
                 ":method POST",
-                ":scheme http",
+                credentials.tls().isPresent() ? ":scheme https" : ":scheme http",
                 ":path " + path,
                 ":authority localhost",
                 "content-type application/grpc",
                 "te trailers",
-                "authorization Bearer " + HarnessToken.VALUE)) {
+                "authorization Bearer " + credentials.token())) {
             block.append('\0');
             for (String text : field.split(" ", 2)) {
                 block.append((char) text.length()).append(text);

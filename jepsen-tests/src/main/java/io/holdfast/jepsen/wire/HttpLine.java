@@ -9,8 +9,6 @@ import java.util.Locale;
 
 /** A line to the HTTP port. An answer is the body of a response; an event stream never has one. */
 public final class HttpLine extends PipelinedLine {
-    private static final String HEADERS =
-            " HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + HarnessToken.VALUE + "\r\n";
     private static final String LENGTH = "content-length:";
 
     /** Does not connect yet. */
@@ -19,18 +17,22 @@ public final class HttpLine extends PipelinedLine {
     }
 
     /** {@return a GET request} */
-    public static WireRequest get(String target) {
-        return WireRequest.of(ByteString.copyFromUtf8("GET " + target + HEADERS + "\r\n"));
+    public static WireRequest get(String target, WireCredentials credentials) {
+        return WireRequest.of(ByteString.copyFromUtf8("GET " + target + headers(credentials) + "\r\n"));
     }
 
     /** {@return a POST request with a body in ASCII} */
-    public static WireRequest post(String target, String json) {
-        return WireRequest.of(ByteString.copyFromUtf8("POST " + target + HEADERS
+    public static WireRequest post(String target, WireCredentials credentials, String json) {
+        return WireRequest.of(ByteString.copyFromUtf8("POST " + target + headers(credentials)
                 + "Content-Type: application/json\r\nContent-Length: " + json.length() + "\r\n\r\n" + json));
     }
 
+    private static String headers(WireCredentials credentials) {
+        return " HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + credentials.token() + "\r\n";
+    }
+
     @Override
-    void greet(Duration timeout) {}
+    void greet(WireCredentials credentials, Duration timeout) {}
 
     @Override
     void read(DataInputStream input) throws IOException {

@@ -86,7 +86,7 @@ public final class KeeperLine extends PipelinedLine {
     }
 
     @Override
-    void greet(Duration timeout) throws IOException {
+    void greet(WireCredentials credentials, Duration timeout) throws IOException {
         ConnectResponse known = session;
         var unused = call(
                 frame(new ConnectRequest(0, 0, known.getTimeOut(), known.getSessionId(), known.getPasswd(), false)),
@@ -94,7 +94,8 @@ public final class KeeperLine extends PipelinedLine {
         unused = call(
                 frame(
                         new RequestHeader(AUTH_XID, OpCode.auth),
-                        new AuthPacket(0, "digest", ("default:" + HarnessToken.VALUE).getBytes(UTF_8))),
+                        new AuthPacket(
+                                0, "digest", (credentials.principal() + ":" + credentials.token()).getBytes(UTF_8))),
                 timeout);
     }
 

@@ -36,7 +36,9 @@ public abstract class PipelinedLine implements AutoCloseable {
     /** Small, so that thousands of connections leave the machine memory for its other sockets. */
     private static final int SOCKET_BUFFER_BYTES = 128 << 10;
 
+    /** The TCP socket. Closing it also ends TLS, without the closing message that could block. */
     private final Socket socket = new Socket();
+
     private final Traffic traffic;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -70,7 +72,12 @@ public abstract class PipelinedLine implements AutoCloseable {
     }
 
     /** Sends what the protocol needs before the first request. */
-    abstract void greet(Duration timeout) throws IOException;
+    abstract void greet(WireCredentials credentials, Duration timeout) throws IOException;
+
+    /** {@return the protocols that the TLS handshake offers} */
+    List<String> applicationProtocols() {
+        return List.of();
+    }
 
     /** Writes one request to {@link #output()}. */
     void write(WireRequest request) throws IOException {
@@ -89,7 +96,7 @@ public abstract class PipelinedLine implements AutoCloseable {
     }
 
     /** Connects to host:port. Closes the line if that fails. */
-    public final void connect(String address, Duration timeout) throws IOException {
+    public final void connect(String address, WireCredentials credentials, Duration timeout) throws IOException {
         int colon = address.lastIndexOf(':');
         try {
             socket.setTcpNoDelay(true);
@@ -98,14 +105,17 @@ public abstract class PipelinedLine implements AutoCloseable {
             socket.connect(
                     new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
                     CONNECT_MILLIS);
-            output = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
-            InputStream input = socket.getInputStream();
+            Socket transport = credentials.tls().isPresent()
+                    ? credentials.tls().get().secure(socket, applicationProtocols(), timeout)
+                    : socket;
+            output = new DataOutputStream(new BufferedOutputStream(transport.getOutputStream()));
+            InputStream input = transport.getInputStream();
             // Virtual threads take no turns, so those of a load would delay the answers for a quiet client.
             Thread.Builder reader = Thread.currentThread().isVirtual()
                     ? Thread.ofVirtual()
                     : Thread.ofPlatform().daemon();
             var unused = reader.start(() -> readAll(input));
-            greet(timeout);
+            greet(credentials, timeout);
         } catch (IOException e) {
             close();
             throw e;
@@ -227,6 +237,19 @@ public abstract class PipelinedLine implements AutoCloseable {
     /** {@return how many answers were errors} */
     public final long refusals() {
         return refused.sum();
+    }
+
+    /** Returns when the connection is closed, or when the time is over. */
+    public final void awaitClose(Duration timeout) throws InterruptedException {
+        lock.lock();
+        try {
+            long leftNanos = timeout.toNanos();
+            while (isOpen() && leftNanos > 0) {
+                leftNanos = changed.awaitNanos(leftNanos);
+            }
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Stops reading for good, as a frozen client does. */

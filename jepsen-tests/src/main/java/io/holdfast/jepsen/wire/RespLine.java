@@ -26,8 +26,8 @@ public final class RespLine extends PipelinedLine {
     }
 
     @Override
-    void greet(Duration timeout) throws IOException {
-        send(List.of(command("AUTH", HarnessToken.VALUE), command("HELLO", "3")));
+    void greet(WireCredentials credentials, Duration timeout) throws IOException {
+        send(List.of(command("AUTH", credentials.token()), command("HELLO", "3")));
         awaitAnswers(timeout);
     }
 

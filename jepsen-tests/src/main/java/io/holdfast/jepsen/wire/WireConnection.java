@@ -51,11 +51,11 @@ public final class WireConnection implements AutoCloseable {
     }
 
     /** {@return a connection with TLS to a node whose certificate an authority has signed} */
-    public static WireConnection withTls(String endpoint, Path authority) {
+    public static WireConnection withTls(String endpoint, Path authority, Optional<String> token) {
         try {
             return new WireConnection(
                     endpoint,
-                    Optional.of(HarnessToken.VALUE),
+                    token,
                     TlsChannelCredentials.newBuilder()
                             .trustManager(authority.toFile())
                             .build());

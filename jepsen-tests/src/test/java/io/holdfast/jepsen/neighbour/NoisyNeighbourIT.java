@@ -16,7 +16,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A short part of {@code holdfast-faults neighbours}, with amounts and a TTL that suit an overloaded machine. */
+/**
+ * A short part of {@code holdfast-faults neighbours --secure --order}. Its amounts and TTL suit an overloaded machine,
+ * so it mainly checks the order of renewals (invariant I11), which does not depend on the machine.
+ */
 @Tag("faults")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NoisyNeighbourIT {
@@ -32,7 +35,8 @@ class NoisyNeighbourIT {
         cluster = NeighbourRound.startCluster(
                 Path.of("target", "clusters", "neighbours-" + System.currentTimeMillis())
                         .toAbsolutePath(),
-                ClassArchive.quickJava());
+                ClassArchive.quickJava(),
+                true);
     }
 
     @AfterAll
@@ -62,6 +66,18 @@ class NoisyNeighbourIT {
         }
         assertThat(result.violations()).as("%s, in %s", noise, cluster.folder()).isEmpty();
         assertThat(result.effect()).as("%s", noise).isNotEmpty();
+        assertThat(result.checkedRenewals()).as(NodeCounters.RENEWALS).isPositive();
+    }
+
+    @Test
+    void renewals_pass_the_waiting_scripts_of_another_client() {
+        RenewalOrder.Counts counts = RenewalOrder.check(cluster, names);
+
+        System.out.println(counts);
+        if (!counts.violations().isEmpty()) {
+            cluster.keepFolder();
+        }
+        assertThat(counts.violations()).as("in %s", cluster.folder()).isEmpty();
     }
 
     @Test

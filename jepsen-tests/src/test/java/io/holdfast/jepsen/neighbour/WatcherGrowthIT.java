@@ -9,6 +9,7 @@ import io.holdfast.jepsen.process.NodeUsage;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.wire.KeeperLine;
 import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.WireCredentials;
 import io.holdfast.jepsen.wire.WireRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -66,7 +67,8 @@ class WatcherGrowthIT {
             throws Exception {
         long filesBefore = NodeUsage.openFiles(node);
         Figures figures;
-        try (DriverContext context = new DriverContext(port.address(node), prefix, Factor::small, TIMEOUT);
+        try (DriverContext context =
+                        new DriverContext(port.address(node), WireCredentials.PLAIN, prefix, Factor::small, TIMEOUT);
                 var virtual = Executors.newVirtualThreadPerTaskExecutor()) {
             PortDriver driver = port.driver(context);
             driver.prepare(driver.open());

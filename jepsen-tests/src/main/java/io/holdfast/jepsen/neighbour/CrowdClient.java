@@ -1,0 +1,228 @@
+package io.holdfast.jepsen.neighbour;
+
+import io.holdfast.jepsen.neighbour.CrowdFigures.Connection;
+import io.holdfast.jepsen.neighbour.CrowdFigures.Loss;
+import io.holdfast.jepsen.process.NodeProcess;
+import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.WireCredentials;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One client of a {@link Crowd}, with one connection. A holder renews a lock three times in each TTL, and any other
+ * client only pings. It repeats a refused request on the same connection. If the connection is closed or gives no
+ * answer, it connects to another node, with an exponential backoff and jitter.
+ */
+final class CrowdClient {
+    /** The session timeout of a client that holds no lock, and its time limit for a handshake or an answer. */
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final int STEPS_PER_TTL = 3;
+    private static final long FIRST_BACKOFF_MILLIS = 100;
+    private static final long MAX_BACKOFF_MILLIS = 1_000;
+    private static final Duration LEADER_CHECK_INTERVAL = Duration.ofSeconds(1);
+
+    private final Crowd crowd;
+    private final ClientPort port;
+    private final boolean isHolder;
+    private final Duration ttl;
+    private final DriverContext context;
+    private final PortDriver driver;
+    private final Thread thread;
+
+    /** When the last successful request was sent. A holder's lease lasts for at least a TTL from then. */
+    private volatile long servedNanos = System.nanoTime();
+
+    /** The open connection, if a request on it has succeeded. */
+    private volatile @Nullable PipelinedLine working;
+
+    private volatile String lastError = "no answer";
+
+    // Only for the thread.
+    private NodeProcess node;
+    private @Nullable String held;
+    private int acquires;
+    private long backoffMillis = FIRST_BACKOFF_MILLIS;
+
+    /** Whether a node has closed the connection on which the last successful request was sent. */
+    private boolean wasDisconnected;
+
+    /** The time from the last successful request to the first new connection after it; 0 without one. */
+    private long reconnectedAfterNanos;
+
+    /** Starts the client. A holder has a platform thread, so that the handshakes of other clients delay it less. */
+    CrowdClient(Crowd crowd, ClientPort port, NodeProcess node, boolean isHolder, int number) {
+        this.crowd = crowd;
+        this.port = port;
+        this.node = node;
+        this.isHolder = isHolder;
+        ttl = isHolder ? crowd.ttl() : IDLE_TIMEOUT;
+        WireCredentials credentials = crowd.credentials();
+        context = new DriverContext(
+                port.address(node), credentials, credentials.principal() + "-" + number, Factor::small, ttl);
+        driver = port.driver(context);
+        thread = (isHolder ? Thread.ofPlatform().daemon() : Thread.ofVirtual()).unstarted(this::run);
+        thread.start();
+    }
+
+    private void run() {
+        try (context) {
+            PipelinedLine line = connect();
+            while (true) {
+                serve(line);
+                working = null;
+                wasDisconnected |= !line.isOpen() && reconnectedAfterNanos == 0;
+                long lostNanos = System.nanoTime();
+                moveToAnotherNode();
+                line = connect();
+                crowd.figures(port).recordReconnect(isHolder, System.nanoTime() - lostNanos);
+                if (reconnectedAfterNanos == 0) {
+                    reconnectedAfterNanos = System.nanoTime() - servedNanos;
+                }
+            }
+        } catch (InterruptedException e) {
+            return; // stopped
+        }
+    }
+
+    private PipelinedLine connect() throws InterruptedException {
+        while (true) {
+            try {
+                PipelinedLine line = driver.reopen(ttl);
+                crowd.handshakesAt(node).incrementAndGet();
+                return line;
+            } catch (IOException e) {
+                lastError = String.valueOf(e.getMessage());
+                moveToAnotherNode();
+            }
+        }
+    }
+
+    private void moveToAnotherNode() throws InterruptedException {
+        List<NodeProcess> others =
+                crowd.nodes().stream().filter(other -> other != node).toList();
+        node = shouldMoveToLeader()
+                ? crowd.leader()
+                : others.get(ThreadLocalRandom.current().nextInt(others.size()));
+        context.moveTo(port.address(node));
+        backOff();
+    }
+
+    /** Holdfast's own clients connect to the leader. The holders among them stay, to measure followers too. */
+    private boolean shouldMoveToLeader() {
+        NodeProcess leader = crowd.leader();
+        return port == ClientPort.GRPC && !isHolder && leader != node && leader.isRunning();
+    }
+
+    private void backOff() throws InterruptedException {
+        Thread.sleep(ThreadLocalRandom.current().nextLong(backoffMillis));
+        backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
+    }
+
+    /** Returns when the client needs another connection. */
+    private void serve(PipelinedLine line) throws InterruptedException {
+        while (step(line)) {
+            working = line;
+            long nextNanos = servedNanos + ttl.toNanos() / STEPS_PER_TTL;
+            for (long left = nextNanos - System.nanoTime(); left > 0; left = nextNanos - System.nanoTime()) {
+                if (!line.isOpen() || shouldMoveToLeader()) {
+                    return;
+                }
+                line.awaitClose(Duration.ofNanos(
+                        port == ClientPort.GRPC ? Math.min(left, LEADER_CHECK_INTERVAL.toNanos()) : left));
+            }
+        }
+    }
+
+    /** {@return whether a request succeeded; repeats refused ones for at most a TTL} */
+    private boolean step(PipelinedLine line) throws InterruptedException {
+        boolean isRenewal = held != null;
+        long beganNanos = System.nanoTime();
+        int earlierHandshakes = crowd.handshakesAt(node).get();
+        try {
+            while (true) {
+                long refusals = line.refusals();
+                try {
+                    request(line);
+                    return true;
+                } catch (IOException e) {
+                    lastError = String.valueOf(e.getMessage());
+                    if (line.refusals() == refusals || System.nanoTime() - beganNanos > ttl.toNanos()) {
+                        return false;
+                    }
+                    backOff();
+                }
+            }
+        } finally {
+            if (isRenewal) {
+                crowd.figures(port)
+                        .recordRenewal(
+                                System.nanoTime() - beganNanos,
+                                crowd.handshakesAt(node).get() - earlierHandshakes);
+            }
+        }
+    }
+
+    private void request(PipelinedLine line) throws IOException {
+        long sentNanos = System.nanoTime();
+        if (!isHolder) {
+            var unused = line.call(driver.ping(), ttl);
+        } else if (held == null) {
+            String name = "lock-" + acquires++;
+            driver.acquire(line, name, ttl);
+            held = name;
+        } else if (!driver.renew(line, held, ttl)) {
+            crowd.figures(port).recordLoss(loss());
+            held = null;
+        } else if (System.nanoTime() - servedNanos > ttl.toNanos()) {
+            crowd.figures(port).recordOverdueRenewal();
+        }
+        servedNanos = sentNanos;
+        backoffMillis = FIRST_BACKOFF_MILLIS;
+        wasDisconnected = false;
+        reconnectedAfterNanos = 0;
+    }
+
+    private Loss loss() {
+        String lost = this + " lost its lock, ";
+        if (!wasDisconnected) {
+            return new Loss(Connection.STAYED, lost + "although no node had closed its connection");
+        }
+        return new Loss(
+                reconnectedAfterNanos < ttl.toNanos() ? Connection.REPLACED_IN_TIME : Connection.REPLACED_LATE,
+                lost + "and had a new connection " + TimeUnit.NANOSECONDS.toMillis(reconnectedAfterNanos)
+                        + " ms after its last renewal");
+    }
+
+    /** {@return whether the client has an open connection on which a request has succeeded} */
+    boolean isConnected() {
+        PipelinedLine line = working;
+        return line != null && line.isOpen();
+    }
+
+    boolean wasServedSince(long nanoTime) {
+        return servedNanos - nanoTime > 0;
+    }
+
+    boolean isHolder() {
+        return isHolder;
+    }
+
+    String lastError() {
+        return lastError;
+    }
+
+    void stop() {
+        thread.interrupt();
+        context.close();
+    }
+
+    @Override
+    public String toString() {
+        return "the " + port.title() + (isHolder ? " holder " : " client ") + context.prefix();
+    }
+}

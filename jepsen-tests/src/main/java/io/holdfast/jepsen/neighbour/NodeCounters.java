@@ -1,0 +1,89 @@
+package io.holdfast.jepsen.neighbour;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.jepsen.process.NodeProcess;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.URLConnection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What a node reports about its own overload protection at one time. A metric is empty if the node does not answer, or
+ * if its version does not have it.
+ *
+ * @param node the name of the node
+ * @param renewals the renewals that it has put into log entries as the leader
+ * @param overtakenRenewals the renewals that it has left out of an entry that had room for them (invariant I11)
+ * @param memoryGuardActions how often it has logged that it closes connections to save its memory
+ */
+record NodeCounters(String node, OptionalLong renewals, OptionalLong overtakenRenewals, long memoryGuardActions) {
+    static final String RENEWALS = "holdfast_renewals_total";
+    static final String OVERTAKEN_RENEWALS = "holdfast_renewals_overtaken_total";
+    static final String MEMORY_GUARD_LINE = "The memory of this node is";
+
+    private static final int TIMEOUT_MILLIS = 10_000;
+
+    static NodeCounters of(NodeProcess node) {
+        return parse(node.id(), metricsOf(node), node.logTail(Integer.MAX_VALUE));
+    }
+
+    static NodeCounters parse(String node, String metrics, String log) {
+        return new NodeCounters(
+                node,
+                counter(metrics, RENEWALS),
+                counter(metrics, OVERTAKEN_RENEWALS),
+                log.lines().filter(line -> line.contains(MEMORY_GUARD_LINE)).count());
+    }
+
+    private static String metricsOf(NodeProcess node) {
+        try {
+            URLConnection connection = URI.create("http://" + node.metricsAddress() + "/metrics")
+                    .toURL()
+                    .openConnection(Proxy.NO_PROXY);
+            connection.setConnectTimeout(TIMEOUT_MILLIS);
+            connection.setReadTimeout(TIMEOUT_MILLIS);
+            try (InputStream body = connection.getInputStream()) {
+                return new String(body.readAllBytes(), UTF_8);
+            }
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    private static OptionalLong counter(String metrics, String name) {
+        Matcher line = Pattern.compile("(?m)^" + name + "(?:\\{.*\\})? (\\S+)$").matcher(metrics);
+        return line.results()
+                .mapToLong(it -> (long) Double.parseDouble(it.group(1)))
+                .reduce(Long::sum);
+    }
+
+    /** {@return the renewals for which the node has checked the invariant since an earlier time} */
+    long checkedRenewalsSince(NodeCounters earlier) {
+        return overtakenRenewals.isPresent() ? growth(earlier.renewals, renewals) : 0;
+    }
+
+    /** {@return the rules that the node has broken since an earlier time} */
+    List<String> violationsSince(NodeCounters earlier) {
+        List<String> violations = new ArrayList<>();
+        long overtaken = growth(earlier.overtakenRenewals, overtakenRenewals);
+        if (overtaken > 0) {
+            violations.add(node + " left " + overtaken + " renewals out of the next log entry (invariant I11)");
+        }
+        if (memoryGuardActions > earlier.memoryGuardActions) {
+            violations.add(node + " closed connections because its memory was nearly full");
+        }
+        return violations;
+    }
+
+    /** A restart resets the counters of a node. */
+    private static long growth(OptionalLong before, OptionalLong after) {
+        return before.isPresent() && after.isPresent() ? Math.max(0, after.getAsLong() - before.getAsLong()) : 0;
+    }
+}
