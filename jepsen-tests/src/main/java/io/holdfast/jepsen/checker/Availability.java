@@ -5,9 +5,11 @@ import io.holdfast.jepsen.evidence.Served;
 import io.holdfast.jepsen.history.Operation;
 import io.holdfast.jepsen.nemesis.InjectedFault;
 import io.holdfast.jepsen.nemesis.Nemeses;
+import io.holdfast.jepsen.nemesis.NodeOutage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Clients are served again soon after a fault has ended. If the fault leaves a majority of the nodes undisturbed, they
@@ -75,6 +77,45 @@ public final class Availability implements Checker {
             gaps.add(new Gap(last, end));
         }
         return gaps;
+    }
+
+    /** {@return the parts of the {@link #gaps} in which a majority of the nodes listened and could reach each other} */
+    public static List<Gap> gapsWithMajority(Evidence evidence) {
+        List<Long> changes = evidence.faults().stream()
+                .flatMap(fault -> Stream.of(fault.fromNanos(), fault.outage().untilNanos()))
+                .sorted()
+                .toList();
+        List<Gap> parts = new ArrayList<>();
+        for (Gap gap : gaps(evidence)) {
+            long from = gap.fromNanos();
+            boolean hadMajority = hasMajority(evidence.faults(), from);
+            for (long time : changes) {
+                if (time > from && time < gap.untilNanos() && hasMajority(evidence.faults(), time) != hadMajority) {
+                    if (hadMajority) {
+                        parts.add(new Gap(from, time));
+                    }
+                    from = time;
+                    hadMajority = !hadMajority;
+                }
+            }
+            if (hadMajority) {
+                parts.add(new Gap(from, gap.untilNanos()));
+            }
+        }
+        return parts;
+    }
+
+    private static boolean hasMajority(List<InjectedFault> faults, long nanos) {
+        List<NodeOutage> present = faults.stream()
+                .filter(fault ->
+                        fault.fromNanos() <= nanos && nanos < fault.outage().untilNanos())
+                .map(InjectedFault::outage)
+                .toList();
+        long absent = present.stream()
+                .flatMap(outage -> outage.nodes().stream())
+                .distinct()
+                .count();
+        return present.stream().allMatch(outage -> outage.clusterSize() - absent > outage.clusterSize() / 2);
     }
 
     /** {@return the longest time without service that overlaps a fault} */

@@ -77,7 +77,7 @@ final class CrowdCommand implements Callable<ExitCode> {
     public ExitCode call() {
         checkOptions();
         Path folder = out.resolve("crowd-" + System.currentTimeMillis()).toAbsolutePath();
-        try (RealCluster cluster = NeighbourRound.startCluster(folder, checkout.java(), true);
+        try (RealCluster cluster = NeighbourRound.startCluster(folder, checkout.java(), true, "");
                 Crowd crowd = new Crowd(cluster, Duration.ofSeconds(ttlSeconds))) {
             try {
                 long began = System.nanoTime();

@@ -88,6 +88,11 @@ final class FaultRunCommand implements Callable<ExitCode> {
     private int clients = 24;
 
     @Option(
+            names = "--separate-connections",
+            description = "Gives each gRPC client its own connections. By default, those of a process share them.")
+    private boolean hasSeparateConnections;
+
+    @Option(
             names = "--against",
             paramLabel = "redis",
             description =
@@ -131,7 +136,15 @@ final class FaultRunCommand implements Callable<ExitCode> {
         Printer.note("seed " + chosen);
         int hosts = Math.min(MAX_HOSTS, Math.max(1, clients / 4));
         return new RunSpec(
-                known, nemeses, time.toSeconds(), chosen, nodes, clients, hosts, nodeOptions.electionTimeoutMillis());
+                known,
+                nemeses,
+                time.toSeconds(),
+                chosen,
+                nodes,
+                clients,
+                hosts,
+                nodeOptions.electionTimeoutMillis(),
+                hasSeparateConnections);
     }
 
     private Workload workload(String title) {

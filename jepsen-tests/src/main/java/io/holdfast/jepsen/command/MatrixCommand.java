@@ -179,7 +179,7 @@ final class MatrixCommand implements Callable<ExitCode> {
         } catch (RuntimeException e) {
             e.printStackTrace(Printer.err());
             RunSummary.Rule rule = new RunSummary.Rule("the run itself", false, 0, List.of(e.toString()));
-            return List.of(new RunSummary(run.title(), false, List.of(rule), 0, 0, 0, 0, folder.toString()));
+            return List.of(new RunSummary(run.title(), false, List.of(rule), 0, 0, 0, 0, 0, folder.toString()));
         }
     }
 

@@ -137,7 +137,7 @@ final class NeighboursCommand implements Callable<ExitCode> {
         List<Result> results = new ArrayList<>();
         long began = System.nanoTime();
         while (hasNext(plan, results, began)) {
-            try (RealCluster cluster = startCluster(java)) {
+            try (RealCluster cluster = startCluster(java, "")) {
                 Optional<FullStore> store = hasFullStore ? Optional.of(new FullStore(cluster)) : Optional.empty();
                 Result result;
                 do {
@@ -156,7 +156,7 @@ final class NeighboursCommand implements Callable<ExitCode> {
         if (results.isEmpty()) {
             return isInOrder ? ExitCode.YES : ExitCode.NO;
         }
-        boolean lacksMetrics = results.stream().allMatch(it -> it.checkedRenewals() == 0);
+        boolean lacksMetrics = results.stream().allMatch(it -> it.countedRenewals() == 0);
         if (lacksMetrics) {
             Printer.result("the metrics of the nodes counted no renewals, so the rounds could not check their order");
         }
@@ -166,13 +166,13 @@ final class NeighboursCommand implements Callable<ExitCode> {
         return isInOrder && areKept && !(lacksMetrics && checkout.isThisCheckout()) ? ExitCode.YES : ExitCode.NO;
     }
 
-    private RealCluster startCluster(JavaCommand java) {
+    private RealCluster startCluster(JavaCommand java, String settings) {
         Path folder = out.resolve(seed + "-" + System.currentTimeMillis()).toAbsolutePath();
-        return NeighbourRound.startCluster(folder, java, isSecure);
+        return NeighbourRound.startCluster(folder, java, isSecure, settings);
     }
 
     private boolean checkOrder(JavaCommand java) {
-        try (RealCluster cluster = startCluster(java)) {
+        try (RealCluster cluster = startCluster(java, RenewalOrder.SETTINGS)) {
             RenewalOrder.Counts counts = RenewalOrder.check(cluster, new Random(seed));
             NeighbourTables.printOrder(counts);
             keepIfBroken(cluster, counts.violations());

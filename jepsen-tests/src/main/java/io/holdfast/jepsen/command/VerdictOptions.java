@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.cli.options.OutputOptions;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.Printer;
+import io.holdfast.jepsen.checker.Availability;
 import io.holdfast.jepsen.checker.Rules;
 import io.holdfast.jepsen.checker.Verdict;
 import io.holdfast.jepsen.evidence.Evidence;
@@ -13,6 +14,7 @@ import io.holdfast.jepsen.spec.TraceCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -23,6 +25,9 @@ import picocli.CommandLine.Mixin;
 /** Checks the evidence of a run, and prints the result. */
 final class VerdictOptions {
     private static final int MAX_PROBLEMS = 3;
+
+    /** An election takes less time, so a longer time without service needs an explanation. */
+    private static final Duration LONG_GAP = Duration.ofSeconds(5);
 
     @Mixin
     private OutputOptions output = new OutputOptions();
@@ -42,14 +47,16 @@ final class VerdictOptions {
             Printer.result(new ObjectMapper().writeValueAsString(summary));
         } else {
             verdicts.forEach(VerdictOptions::print);
+            printLongGaps(evidence);
             Printer.result(String.format(
                     Locale.ROOT,
-                    "%s: %s. %d operations, %d faults, longest time without service %d ms. See %s",
+                    "%s: %s. %,d operations, %d faults; longest time without service %.1f s, with a majority %.1f s. See %s",
                     title,
                     summary.valid() ? "every rule was kept" : "RULES WERE BROKEN",
                     summary.operations(),
                     summary.faults(),
-                    summary.longestUnavailabilityMs(),
+                    summary.longestUnavailabilityMs() / 1e3,
+                    summary.longestUnavailabilityWithMajorityMs() / 1e3,
                     report));
         }
         return summary.valid() ? ExitCode.YES : ExitCode.NO;
@@ -59,6 +66,26 @@ final class VerdictOptions {
     static Optional<Verdict> ofTraces(Path folder) throws IOException, InterruptedException {
         Map<String, Path> traces = Files.isDirectory(folder) ? TraceCheck.traces(folder) : Map.of();
         return traces.isEmpty() ? Optional.empty() : Optional.of(new TraceCheck(Path.of("spec")).check(traces));
+    }
+
+    private static void printLongGaps(Evidence evidence) {
+        for (Availability.Gap gap : Availability.gapsWithMajority(evidence)) {
+            if (gap.length().compareTo(LONG_GAP) > 0) {
+                Printer.result(String.format(
+                        Locale.ROOT,
+                        "no service from %.1f s to %.1f s although there was a majority; faults meanwhile:",
+                        gap.fromNanos() / 1e9,
+                        gap.untilNanos() / 1e9));
+                evidence.faults().stream()
+                        .filter(fault -> fault.overlaps(gap.fromNanos(), gap.untilNanos()))
+                        .forEach(fault -> Printer.result(String.format(
+                                Locale.ROOT,
+                                "            %.1f s to %.1f s: %s",
+                                fault.fromNanos() / 1e9,
+                                fault.untilNanos() / 1e9,
+                                fault.what())));
+            }
+        }
     }
 
     private static void print(Verdict verdict) {

@@ -46,6 +46,7 @@ public final class LoadMain {
      * @param seed of their choices
      * @param clients how many clients each task has here
      * @param allClients how many clients each task has in all processes
+     * @param hasSeparateConnections whether each gRPC client has its own connections
      * @param endpoints of the nodes; empty if the clients use the locks of a real Redis
      * @param doors the addresses for the clients of each other protocol, by the name of its door
      * @param originNanos when the history started, in terms of {@link System#nanoTime()}, which all processes of a
@@ -58,6 +59,7 @@ public final class LoadMain {
             long seed,
             int clients,
             int allClients,
+            boolean hasSeparateConnections,
             List<String> endpoints,
             Map<String, List<String>> doors,
             long originNanos,
@@ -109,23 +111,29 @@ public final class LoadMain {
     }
 
     private static void runOnHoldfast(Order order, RedisClient redis) throws IOException {
-        List<WireConnection> nodes =
-                order.endpoints().stream().map(WireConnection::new).toList();
+        List<Runnable> closings = new ArrayList<>();
+        List<WireConnection> nodes = connectToNodes(order, closings);
         Path journal = Path.of(order.journal());
-        try (HoldfastClient library = HoldfastClient.builder()
-                        .accessToken(HarnessToken.VALUE)
-                        .endpoints(order.endpoints())
-                        .build();
+        try (HoldfastClient library = newLibrary(order);
                 EventLog events = new EventLog(library, journal.resolveSibling("events-" + journal.getFileName()))) {
             events.watch(Workload.LOCKS);
             Callers callers = (workload, i) -> {
+                if (i % 2 == 0 && order.hasSeparateConnections()) {
+                    HoldfastClient own = newLibrary(order);
+                    closings.add(own::close);
+                    return new ClientCaller(own);
+                }
                 if (i % 2 == 0) {
                     return new ClientCaller(library);
                 }
                 return switch (workload) {
                     case REDIS_MIXED -> RedisCaller.ofHoldfast(redis, order.door("redis"), i);
                     case ALL_PROTOCOLS -> ofOtherProtocols(order, i, library, redis);
-                    default -> new WireCaller(nodes, i % nodes.size(), DUPLICATES);
+                    default ->
+                        new WireCaller(
+                                order.hasSeparateConnections() ? connectToNodes(order, closings) : nodes,
+                                i % nodes.size(),
+                                DUPLICATES);
                 };
             };
             run(order, recorder -> {
@@ -151,8 +159,23 @@ public final class LoadMain {
                 return all;
             });
         } finally {
-            nodes.forEach(WireConnection::close);
+            closings.forEach(Runnable::run);
         }
+    }
+
+    private static HoldfastClient newLibrary(Order order) {
+        return HoldfastClient.builder()
+                .accessToken(HarnessToken.VALUE)
+                .endpoints(order.endpoints())
+                .build();
+    }
+
+    /** {@return a channel to each node, which connects at its first call} */
+    private static List<WireConnection> connectToNodes(Order order, List<Runnable> closings) {
+        List<WireConnection> nodes =
+                order.endpoints().stream().map(WireConnection::new).toList();
+        nodes.forEach(node -> closings.add(node::close));
+        return nodes;
     }
 
     /** {@return a caller that chooses one of the other protocols for each acquire} */

@@ -51,7 +51,7 @@ public final class NeighbourRound {
      * @param pauses the longest time that each quiet client needed for a renewal, or to acquire and release a lock
      * @param liveHeapPercent the most heap of a node after a full garbage collection; 0 if there was none
      * @param peakHeapPercent the most heap of a node after any collection, which includes old garbage; 0 if unknown
-     * @param checkedRenewals the renewals whose order the nodes have checked; 0 if they have no metrics for that
+     * @param countedRenewals the renewals that the nodes have counted; 0 if their version has no metrics for renewals
      * @param effect what the nodes did for the neighbour; empty if they sent it nothing
      * @param violations the broken rules
      * @param isClean whether the cluster can be used for another round
@@ -61,20 +61,21 @@ public final class NeighbourRound {
             Map<QuietRole, Duration> pauses,
             int liveHeapPercent,
             int peakHeapPercent,
-            long checkedRenewals,
+            long countedRenewals,
             String effect,
             List<String> violations,
             boolean isClean) {}
 
     /**
-     * {@return three nodes with default settings, all ports, and a log of their heap}
+     * {@return three nodes with all ports, and a log of their heap}
      *
      * @param isSecure whether all ports use TLS, and all requests need credentials
+     * @param settings further lines of the configuration
      */
-    public static RealCluster startCluster(Path folder, JavaCommand java, boolean isSecure) {
-        String ports = RealCluster.WITH_HTTP_PORT + RealCluster.WITH_METRICS_PORT;
+    public static RealCluster startCluster(Path folder, JavaCommand java, boolean isSecure, String settings) {
+        String all = settings + RealCluster.WITH_HTTP_PORT + RealCluster.WITH_METRICS_PORT;
         RealCluster cluster =
-                RealCluster.start(folder, 3, java.with(HeapLog.OPTION), ports + (isSecure ? RealCluster.WITH_TLS : ""));
+                RealCluster.start(folder, 3, java.with(HeapLog.OPTION), all + (isSecure ? RealCluster.WITH_TLS : ""));
         try {
             if (isSecure) {
                 TestPrincipals.requireCredentials(cluster);
@@ -158,11 +159,11 @@ public final class NeighbourRound {
         }
         readiness.forEach(watch -> watch.stop().ifPresent(violations::add));
         violations.addAll(quiet.stop());
-        long checkedRenewals = 0;
+        long countedRenewals = 0;
         for (var earlier : earlierCounters.entrySet()) {
             NodeCounters counters = NodeCounters.of(earlier.getKey());
             violations.addAll(counters.violationsSince(earlier.getValue()));
-            checkedRenewals += counters.checkedRenewalsSince(earlier.getValue());
+            countedRenewals += counters.renewalsSince(earlier.getValue());
         }
         if (!violations.isEmpty()) {
             violations.addAll(findings);
@@ -173,7 +174,7 @@ public final class NeighbourRound {
                 Collections.unmodifiableMap(pauses),
                 heaps.stream().mapToInt(HeapLog::livePercent).max().orElse(0),
                 heaps.stream().mapToInt(HeapLog::peakPercent).max().orElse(0),
-                checkedRenewals,
+                countedRenewals,
                 effect + (elections > 0 ? ", " + elections + " elections" : ""),
                 List.copyOf(violations),
                 isClean && violations.isEmpty());

@@ -64,9 +64,9 @@ record NodeCounters(String node, OptionalLong renewals, OptionalLong overtakenRe
                 .reduce(Long::sum);
     }
 
-    /** {@return the renewals for which the node has checked the invariant since an earlier time} */
-    long checkedRenewalsSince(NodeCounters earlier) {
-        return overtakenRenewals.isPresent() ? growth(earlier.renewals, renewals) : 0;
+    /** {@return the renewals that the node has counted since an earlier time} */
+    long renewalsSince(NodeCounters earlier) {
+        return growth(earlier.renewals, renewals);
     }
 
     /** {@return the rules that the node has broken since an earlier time} */

@@ -27,6 +27,12 @@ import org.awaitility.Awaitility;
  * depends on the machine.
  */
 public final class RenewalOrder {
+    /**
+     * The configuration for the check. If an entry takes longer than the election timeout, a leader fails all waiting
+     * requests, so on an overloaded machine no queue would form.
+     */
+    public static final String SETTINGS = "raft:\n  election-timeout-min: 2s\n  election-timeout-max: 5s\n";
+
     /** If renewals and scripts take turns, so many entries pass a renewal. */
     static final int CONNECTIONS = 24;
 
@@ -62,7 +68,7 @@ public final class RenewalOrder {
 
     private RenewalOrder() {}
 
-    /** {@return the result of the check in a cluster of {@link NeighbourRound#startCluster}} */
+    /** {@return the result of the check in a cluster of {@link NeighbourRound#startCluster} with {@link #SETTINGS}} */
     public static Counts check(RealCluster cluster, Random random) {
         String name = "scripts-" + Integer.toHexString(random.nextInt());
         var credentials = TestPrincipals.forApplication(cluster, name);

@@ -10,9 +10,18 @@ import java.util.function.Supplier;
  * @param what a description for people
  * @param end repairs it, and returns what shows that it took effect; empty if nothing does
  * @param violations what the nemesis itself has seen the cluster do wrong; complete after the repair
+ * @param absentNodes the names of the nodes that cannot be part of a majority meanwhile
  */
-record Fault(String what, Supplier<String> end, Collection<String> violations) {
+record Fault(String what, Supplier<String> end, Collection<String> violations, List<String> absentNodes) {
+    Fault(String what, Supplier<String> end, Collection<String> violations) {
+        this(what, end, violations, List.of());
+    }
+
     Fault(String what, Supplier<String> end) {
         this(what, end, List.of());
+    }
+
+    Fault withAbsentNodes(List<String> names) {
+        return new Fault(what, end, violations, names);
     }
 }

@@ -1,10 +1,12 @@
 package io.holdfast.jepsen.nemesis;
 
+import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.NodeStarts;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
@@ -65,7 +67,7 @@ public final class FaultSchedule {
 
     private void start(FaultTiming timing, long began) throws InterruptedException {
         if (present.contains(timing.nemesis())) {
-            steps.add(new Step(millisSince(began) + RETRY_MILLIS, () -> start(timing, began)));
+            postpone(timing, began);
             return;
         }
         if (present.isEmpty()) {
@@ -76,7 +78,15 @@ public final class FaultSchedule {
             return; // other faults took so long that this one would be over by now
         }
         long from = System.nanoTime() - originNanos;
-        Fault fault = Nemeses.of(timing.nemesis()).start(targets, new Random(timing.seed()));
+        Optional<Fault> started = Nemeses.of(timing.nemesis()).tryStart(targets, new Random(timing.seed()));
+        if (started.isEmpty()) {
+            if (!isLate) {
+                postpone(timing, began);
+            }
+            return;
+        }
+        Fault fault = started.get();
+        int clusterSize = targets.cluster().nodes().size();
         progress.accept(fault.what());
         present.add(timing.nemesis());
         // The duration counts from when the fault is present.
@@ -85,11 +95,29 @@ public final class FaultSchedule {
             present.remove(timing.nemesis());
             lastRepairNanos = System.nanoTime();
             List<String> violations = List.copyOf(fault.violations());
-            ended.add(NodeStarts.endOf(targets.cluster().nodes(), FaultTargets.CATCH_UP)
-                    .thenApply(until -> new InjectedFault(
-                            timing.nemesis(), fault.what(), from, until - originNanos, effect, violations)));
+            List<NodeProcess> nodes = targets.cluster().nodes();
+            List<NodeProcess> absent = nodes.stream()
+                    .filter(node -> fault.absentNodes().contains(node.id()))
+                    .toList();
+            CompletableFuture<NodeOutage> outage = NodeStarts.endOf(absent, FaultTargets.CATCH_UP)
+                    .thenApply(until -> new NodeOutage(fault.absentNodes(), clusterSize, until - originNanos));
+            ended.add(NodeStarts.endOf(nodes, FaultTargets.CATCH_UP)
+                    .thenCombine(
+                            outage,
+                            (until, absence) -> new InjectedFault(
+                                    timing.nemesis(),
+                                    fault.what(),
+                                    from,
+                                    until - originNanos,
+                                    effect,
+                                    violations,
+                                    absence)));
             progress.accept("");
         }));
+    }
+
+    private void postpone(FaultTiming timing, long began) {
+        steps.add(new Step(millisSince(began) + RETRY_MILLIS, () -> start(timing, began)));
     }
 
     private static long millisSince(long nanoTime) {

@@ -12,12 +12,26 @@ import java.util.Objects;
  * @param untilNanos when it was repaired, and the nodes that were starting then had opened their ports
  * @param effect what shows that it took effect; empty if nothing does
  * @param violations what the nemesis itself has seen the cluster do wrong
+ * @param outage the nodes that it took away
  */
 public record InjectedFault(
-        String nemesis, String what, long fromNanos, long untilNanos, String effect, List<String> violations) {
-    /** Copies the list. The records of older runs have none. */
+        String nemesis,
+        String what,
+        long fromNanos,
+        long untilNanos,
+        String effect,
+        List<String> violations,
+        NodeOutage outage) {
+    /** Copies the list. The records of older runs have no violations and no outage. */
     public InjectedFault {
         violations = List.copyOf(Objects.requireNonNullElse(violations, List.of()));
+        outage = Objects.requireNonNullElse(outage, NodeOutage.NONE);
+    }
+
+    /** Creates a fault that took no node away. */
+    public InjectedFault(
+            String nemesis, String what, long fromNanos, long untilNanos, String effect, List<String> violations) {
+        this(nemesis, what, fromNanos, untilNanos, effect, violations, NodeOutage.NONE);
     }
 
     /** {@return whether this fault was present at some time between two others} */

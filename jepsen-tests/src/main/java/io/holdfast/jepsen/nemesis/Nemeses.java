@@ -68,7 +68,7 @@ public final class Nemeses {
     private static final Map<String, Entry> ALL = new LinkedHashMap<>();
 
     static {
-        add("leader-kill", "kill -9 of the leader", ProcessFaults.kill(Victims.LEADER));
+        add("leader-kill", "kill -9 of the leader, if no other node is down", ProcessFaults.killLeader());
         add("majority-kill", "kill -9 of a majority", ProcessFaults.kill(Victims.MAJORITY));
         add("all-kill", "kill -9 of all nodes at once", ProcessFaults.kill(Victims.ALL));
         add("rolling-kill", "kill -9 of each node in turn", ProcessFaults.killEachInTurn());

@@ -1,5 +1,6 @@
 package io.holdfast.jepsen.nemesis;
 
+import java.util.Optional;
 import java.util.Random;
 
 /** Causes one kind of fault. */
@@ -11,4 +12,9 @@ interface Nemesis {
      * @param random the source of all its choices, so that a seed repeats them
      */
     Fault start(FaultTargets targets, Random random);
+
+    /** {@return the same, or nothing if the fault is not possible at the moment} */
+    default Optional<Fault> tryStart(FaultTargets targets, Random random) {
+        return Optional.of(start(targets, random));
+    }
 }

@@ -4,6 +4,7 @@ import static io.holdfast.jepsen.network.Network.between;
 
 import io.holdfast.jepsen.network.NetworkPath;
 import io.holdfast.jepsen.network.PathConditions;
+import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RepeatedAction;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -119,7 +120,25 @@ final class NetworkFaults {
 
     /** No data passes. */
     static Nemesis cut(Paths paths) {
-        return conditions("cut", PathConditions.CUT, paths);
+        return (targets, random) -> {
+            List<NetworkPath> cut = paths.apply(targets, random);
+            List<String> nodes =
+                    targets.cluster().nodes().stream().map(NodeProcess::id).toList();
+            return conditions("cut", PathConditions.CUT, (unusedTargets, unusedRandom) -> cut)
+                    .start(targets, random)
+                    .withAbsentNodes(cutOff(nodes, cut));
+        };
+    }
+
+    /** {@return the nodes that cannot exchange data with a majority} */
+    static List<String> cutOff(List<String> nodes, List<NetworkPath> cut) {
+        return nodes.stream()
+                .filter(node -> nodes.stream()
+                                .map(other -> new NetworkPath(node, other))
+                                .filter(path -> !cut.contains(path) && !cut.contains(path.back()))
+                                .count()
+                        <= nodes.size() / 2)
+                .toList();
     }
 
     /** All data is delayed. */

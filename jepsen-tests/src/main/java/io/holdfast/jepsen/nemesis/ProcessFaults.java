@@ -4,6 +4,8 @@ import static java.util.stream.Collectors.joining;
 
 import io.holdfast.jepsen.process.NodeProcess;
 import java.util.List;
+import java.util.Optional;
+import java.util.Random;
 
 /** Nodes that are killed, paused, or lose their data. */
 final class ProcessFaults {
@@ -11,16 +13,38 @@ final class ProcessFaults {
 
     /** SIGKILL. The nodes start again at the end. */
     static Nemesis kill(Victims victims) {
-        return (targets, random) -> {
-            List<NodeProcess> chosen = victims.among(targets, random);
-            chosen.forEach(NodeProcess::kill);
-            return new Fault("killed " + names(chosen), () -> {
-                targets.cluster().nodes().stream() // without a member that was removed meanwhile
-                        .filter(node -> chosen.contains(node) && !node.isAlive())
-                        .forEach(NodeProcess::start);
-                return chosen.size() + " nodes were down";
-            });
+        return (targets, random) -> kill(targets, victims.among(targets, random));
+    }
+
+    /**
+     * SIGKILL of the leader. Waits for a leader, and until killed nodes have followed one, so that a majority stays
+     * alive.
+     */
+    static Nemesis killLeader() {
+        return new Nemesis() {
+            @Override
+            public Fault start(FaultTargets targets, Random random) {
+                return kill(targets, List.of(targets.cluster().leader()));
+            }
+
+            @Override
+            public Optional<Fault> tryStart(FaultTargets targets, Random random) {
+                return targets.cluster().nodes().stream().allMatch(NodeProcess::hasJoined)
+                        ? targets.cluster().presentLeader().map(leader -> kill(targets, List.of(leader)))
+                        : Optional.empty();
+            }
         };
+    }
+
+    private static Fault kill(FaultTargets targets, List<NodeProcess> chosen) {
+        chosen.forEach(NodeProcess::kill);
+        return new Fault("killed " + names(chosen), () -> {
+                    targets.cluster().nodes().stream() // without a member that was removed meanwhile
+                            .filter(node -> chosen.contains(node) && !node.isAlive())
+                            .forEach(NodeProcess::start);
+                    return chosen.size() + " nodes were down";
+                })
+                .withAbsentNodes(ids(chosen));
     }
 
     /** SIGSTOP. The nodes continue at the end. */
@@ -29,9 +53,10 @@ final class ProcessFaults {
             List<NodeProcess> chosen = victims.among(targets, random);
             chosen.forEach(NodeProcess::pause);
             return new Fault("paused " + names(chosen), () -> {
-                chosen.stream().filter(NodeProcess::isPaused).forEach(NodeProcess::resume);
-                return chosen.size() + " nodes were paused";
-            });
+                        chosen.stream().filter(NodeProcess::isPaused).forEach(NodeProcess::resume);
+                        return chosen.size() + " nodes were paused";
+                    })
+                    .withAbsentNodes(ids(chosen));
         };
     }
 
@@ -60,6 +85,10 @@ final class ProcessFaults {
                 return victim.logTail(2_000).contains("has no data: it asks") ? "it asked the others for all data" : "";
             });
         };
+    }
+
+    private static List<String> ids(List<NodeProcess> nodes) {
+        return nodes.stream().map(NodeProcess::id).toList();
     }
 
     static String names(List<NodeProcess> nodes) {

@@ -31,6 +31,9 @@ public final class NodeProcess extends ManagedProcess {
     private final List<String> command;
     private final WireConnection wire;
 
+    /** Whether a status of the present process has named a leader. */
+    private volatile boolean hasSeenLeader;
+
     /**
      * What a node has only if the settings of its cluster ask for it.
      *
@@ -130,6 +133,7 @@ public final class NodeProcess extends ManagedProcess {
     /** Starts a process with additional options. */
     public void startWith(String... options) {
         List<String> line = Stream.concat(command.stream(), Stream.of(options)).toList();
+        hasSeenLeader = false;
         extras.logPipe()
                 .ifPresentOrElse(
                         pipe -> pipe.copy(start(line, folder, ProcessBuilder.Redirect.PIPE), log()),
@@ -200,7 +204,16 @@ public final class NodeProcess extends ManagedProcess {
 
     /** {@return its status; empty if it does not run or does not answer} */
     public Optional<GetNodeStatusResponse> status() {
-        return isRunning() ? wire.status() : Optional.empty();
+        Optional<GetNodeStatusResponse> status = isRunning() ? wire.status() : Optional.empty();
+        if (status.filter(it -> !it.getLeaderId().isEmpty()).isPresent()) {
+            hasSeenLeader = true;
+        }
+        return status;
+    }
+
+    /** {@return whether it is alive, and has followed or been a leader since its start} */
+    public boolean hasJoined() {
+        return isAlive() && (hasSeenLeader || hasLeader());
     }
 
     /** {@return whether its process runs, but has not opened the port for clients yet} */

@@ -3,7 +3,6 @@ package io.holdfast.jepsen.report;
 import io.holdfast.jepsen.checker.Availability;
 import io.holdfast.jepsen.checker.Verdict;
 import io.holdfast.jepsen.evidence.Evidence;
-import java.time.Duration;
 import java.util.List;
 
 /**
@@ -16,6 +15,7 @@ import java.util.List;
  * @param faults the number of faults
  * @param refusedStaleWrites the number of late writes that were refused
  * @param longestUnavailabilityMs the longest time for which a client without faults was not served
+ * @param longestUnavailabilityWithMajorityMs the same while a majority of the nodes listened and reached each other
  * @param folder with the evidence
  */
 public record RunSummary(
@@ -26,6 +26,7 @@ public record RunSummary(
         int faults,
         int refusedStaleWrites,
         long longestUnavailabilityMs,
+        long longestUnavailabilityWithMajorityMs,
         String folder) {
     /** Copies the list. */
     public RunSummary {
@@ -54,11 +55,12 @@ public record RunSummary(
                         .filter(it -> it.checker().equals("stale-writes-refused"))
                         .mapToInt(Verdict::operations)
                         .sum(),
-                Availability.gaps(evidence).stream()
-                        .map(Availability.Gap::length)
-                        .max(Duration::compareTo)
-                        .orElse(Duration.ZERO)
-                        .toMillis(),
+                longestMillis(Availability.gaps(evidence)),
+                longestMillis(Availability.gapsWithMajority(evidence)),
                 folder);
+    }
+
+    private static long longestMillis(List<Availability.Gap> gaps) {
+        return gaps.stream().mapToLong(gap -> gap.length().toMillis()).max().orElse(0);
     }
 }

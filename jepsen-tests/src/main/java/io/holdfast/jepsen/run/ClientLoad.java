@@ -59,7 +59,16 @@ final class ClientLoad implements AutoCloseable {
                 String name = host + "-" + life;
                 String journal = journal(name).toString();
                 var order = new LoadMain.Order(
-                        name, tasks, seed + life, clients, spec.clients(), endpoints, doors, originNanos, journal);
+                        name,
+                        tasks,
+                        seed + life,
+                        clients,
+                        spec.clients(),
+                        spec.hasSeparateConnections(),
+                        endpoints,
+                        doors,
+                        originNanos,
+                        journal);
                 return java.running(LoadMain.class.getName(), order.argument());
             }));
         }

@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
  * @param clients the number of clients for each workload
  * @param clientHosts the number of processes that run the clients
  * @param electionTimeoutMillis the shortest election timeout of the nodes; 0 for their default
+ * @param hasSeparateConnections whether each client has its own connections, instead of those of its process
  */
 public record RunSpec(
         List<Workload> workloads,
@@ -24,11 +25,25 @@ public record RunSpec(
         int nodes,
         int clients,
         int clientHosts,
-        long electionTimeoutMillis) {
+        long electionTimeoutMillis,
+        boolean hasSeparateConnections) {
     /** Copies the lists. */
     public RunSpec {
         workloads = List.copyOf(workloads);
         nemeses = List.copyOf(nemeses);
+    }
+
+    /** Creates the settings of a run in which the clients of a process share their connections. */
+    public RunSpec(
+            List<Workload> workloads,
+            List<String> nemeses,
+            long seconds,
+            long seed,
+            int nodes,
+            int clients,
+            int clientHosts,
+            long electionTimeoutMillis) {
+        this(workloads, nemeses, seconds, seed, nodes, clients, clientHosts, electionTimeoutMillis, false);
     }
 
     /** {@return the name of the run in reports and folders} */
@@ -47,6 +62,7 @@ public record RunSpec(
         return "holdfast-faults run --workload " + titles(",")
                 + (nemeses.isEmpty() ? "" : " --nemesis " + String.join(",", nemeses)) + " --time " + seconds
                 + "s --seed " + seed + " --nodes " + nodes + " --clients " + clients
+                + (hasSeparateConnections ? " --separate-connections" : "")
                 + (electionTimeoutMillis == 0 ? "" : " --election-timeout " + electionTimeoutMillis + "ms");
     }
 }

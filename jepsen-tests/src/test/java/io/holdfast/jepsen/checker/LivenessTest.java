@@ -15,6 +15,7 @@ import io.holdfast.jepsen.history.RecordedMode;
 import io.holdfast.jepsen.history.RunHistory;
 import io.holdfast.jepsen.load.RenewingClient;
 import io.holdfast.jepsen.nemesis.InjectedFault;
+import io.holdfast.jepsen.nemesis.NodeOutage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -121,5 +122,32 @@ class LivenessTest {
         Evidence evidence = new Evidence(new RunHistory(List.of()), Map.of(), List.of(), List.of(), after);
 
         assertThat(ClusterRule.CATCH_UP.check(evidence).problems()).containsExactly("n1 is late");
+    }
+
+    private static InjectedFault outage(String node, long from, long until) {
+        return new InjectedFault(
+                "fault",
+                node,
+                from * S,
+                until * S,
+                "it was met",
+                List.of(),
+                new NodeOutage(List.of(node), 3, until * S));
+    }
+
+    @Test
+    void the_time_without_a_majority_is_cut_out_of_a_gap() {
+        Evidence evidence = evidence(List.of(), List.of(outage("n1", 2, 20), outage("n2", 5, 17)), 1, 23);
+
+        assertThat(Availability.gapsWithMajority(evidence))
+                .containsExactly(new Availability.Gap(S, 5 * S), new Availability.Gap(17 * S, 23 * S));
+    }
+
+    @Test
+    void two_faults_of_one_node_leave_a_majority() {
+        List<InjectedFault> faults = List.of(outage("n1", 2, 20), outage("n1", 5, 17), fault("transfers", 3, 9));
+
+        assertThat(Availability.gapsWithMajority(evidence(List.of(), faults, 1, 23)))
+                .containsExactly(new Availability.Gap(S, 23 * S));
     }
 }

@@ -36,7 +36,8 @@ class NoisyNeighbourIT {
                 Path.of("target", "clusters", "neighbours-" + System.currentTimeMillis())
                         .toAbsolutePath(),
                 ClassArchive.quickJava(),
-                true);
+                true,
+                RenewalOrder.SETTINGS);
     }
 
     @AfterAll
@@ -66,7 +67,7 @@ class NoisyNeighbourIT {
         }
         assertThat(result.violations()).as("%s, in %s", noise, cluster.folder()).isEmpty();
         assertThat(result.effect()).as("%s", noise).isNotEmpty();
-        assertThat(result.checkedRenewals()).as(NodeCounters.RENEWALS).isPositive();
+        assertThat(result.countedRenewals()).as(NodeCounters.RENEWALS).isPositive();
     }
 
     @Test

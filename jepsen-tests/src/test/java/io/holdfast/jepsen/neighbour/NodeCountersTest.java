@@ -1,0 +1,48 @@
+package io.holdfast.jepsen.neighbour;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+/** Tests that a round notices what a node reports about its overload protection. */
+class NodeCountersTest {
+    private static final String GUARD = "WARN  MemoryGuard: The memory of this node is 81 % full: it closes\n";
+
+    private static NodeCounters counters(String renewals, String overtaken, String log) {
+        return NodeCounters.parse(
+                "n1",
+                "# TYPE holdfast_renewals_total counter\nholdfast_renewals_total " + renewals
+                        + "\nholdfast_renewals_overtaken_total{node=\"n1\"} " + overtaken + "\n",
+                log);
+    }
+
+    @Test
+    void only_what_happens_during_the_round_breaks_it() {
+        NodeCounters before = counters("10.0", "2.0", GUARD);
+
+        assertThat(counters("1.2E3", "2.0", GUARD).violationsSince(before)).isEmpty();
+        assertThat(counters("1.2E3", "2.0", GUARD).renewalsSince(before)).isEqualTo(1_190);
+        assertThat(counters("20.0", "5.0", GUARD).violationsSince(before))
+                .containsExactly("n1 left 3 renewals out of the next log entry (invariant I11)");
+        assertThat(counters("20.0", "2.0", GUARD + GUARD).violationsSince(before))
+                .containsExactly("n1 closed connections because its memory was nearly full");
+    }
+
+    @Test
+    void a_node_without_the_metrics_has_counted_no_renewal() {
+        NodeCounters released = NodeCounters.parse("n1", "holdfast_entries_total 7.0\n", "");
+
+        assertThat(released.violationsSince(released)).isEmpty();
+        assertThat(released.renewalsSince(released)).isZero();
+    }
+
+    /** Another test checks that this page has each warning of a node. */
+    @Test
+    void the_node_still_has_the_log_line_of_its_memory_guard() throws IOException {
+        assertThat(Files.readString(Path.of("../docs/operators/log-lines.md")))
+                .contains(NodeCounters.MEMORY_GUARD_LINE);
+    }
+}
