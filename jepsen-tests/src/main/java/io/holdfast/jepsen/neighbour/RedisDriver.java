@@ -166,12 +166,26 @@ final class RedisDriver implements PortDriver {
     /**
      * {@return a script that unites copies of a set; it looks like a renewal, because it names a lock and its owner}
      */
-    WireRequest workOfHolder(int set, int copies) {
+    private WireRequest workOfHolder(int set, int copies) {
         List<String> words = new ArrayList<>(List.of(
                 "EVAL", "return #redis.call('sunion', unpack(KEYS, 2))", "" + (1 + copies), context.name("busy")));
         words.addAll(nCopies(copies, context.name("set-" + set)));
         words.add(OWNER);
         return command(words);
+    }
+
+    /**
+     * Stores a set, and returns a script of a holder whose work exceeds the budget of a log entry by a fifth. Long
+     * members keep its time low.
+     */
+    WireRequest prepareScriptOfOneEntry(PipelinedLine line) throws IOException {
+        int copies = 100;
+        int memberBytes = 240;
+        int workPerMember = 10 + memberBytes / 8;
+        int members = ProductLimits.of("EntryBudget.MAX_WORK") * 6 / 5 / copies / workPerMember;
+        context.run(line, lock(context.name("busy"), Neighbour.TTL));
+        context.run(line, members, i -> command("SADD", context.name("set-0"), i + "m".repeat(memberBytes)));
+        return workOfHolder(0, copies);
     }
 
     @Override

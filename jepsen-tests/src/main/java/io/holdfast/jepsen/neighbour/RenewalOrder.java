@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -48,12 +49,6 @@ public final class RenewalOrder {
     /** A node collects ZooKeeper pings for at most this time, and then renews their sessions with one command. */
     private static final Duration PING_DELAY = Duration.ofMillis(250);
 
-    /**
-     * A union of so many copies of a set costs more than the work budget of an entry, and less than that of a command.
-     */
-    private static final int COPIES = 100;
-
-    private static final int SET_MEMBERS = 1_000;
     private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
     private static final Duration TTL = Duration.ofSeconds(NeighbourRound.MAX_TTL_SECONDS);
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -77,7 +72,7 @@ public final class RenewalOrder {
         Map<QuietRole, Integer> entries = new LinkedHashMap<>();
         List<String> violations = new ArrayList<>();
         try (DriverContext context = new DriverContext(
-                ClientPort.REDIS.address(quiet.node(true)), credentials, name, RenewalOrder::amount, TIMEOUT)) {
+                ClientPort.REDIS.address(quiet.node(true)), credentials, name, Factor::small, TIMEOUT)) {
             RedisDriver driver = new RedisDriver(context);
             Map<QuietRole, List<Interval>> renewals = renewBesideScripts(quiet, driver, scripts);
             if (scripts.count() < CONNECTIONS + RENEWALS) {
@@ -101,22 +96,18 @@ public final class RenewalOrder {
         return new Counts(entries, violations);
     }
 
-    private static int amount(Factor factor) {
-        return factor == Factor.WORK ? SET_MEMBERS : factor.small();
-    }
-
     /** {@return the renewals of each holder while all connections had a script waiting} */
     private static Map<QuietRole, List<Interval>> renewBesideScripts(
             QuietClients quiet, RedisDriver driver, EventTimes scripts) {
-        Awaitility.await("the data of the scripts")
+        WireRequest script = Awaitility.await("the data of the scripts")
                 .pollDelay(Duration.ZERO)
                 .atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(IOException.class)
-                .untilAsserted(() -> driver.prepare(driver.open()));
+                .until(() -> driver.prepareScriptOfOneEntry(driver.open()), Objects::nonNull);
         AtomicBoolean isOver = new AtomicBoolean();
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             for (int i = 0; i < CONNECTIONS; i++) {
-                threads.execute(() -> repeatScript(driver, scripts, isOver));
+                threads.execute(() -> repeatScript(driver, script, scripts, isOver));
             }
             // Until a connection has run a script, a fair queue cannot tell it from a quiet one.
             QuietClients.poll(TIMEOUT, () -> scripts.count() >= CONNECTIONS);
@@ -134,8 +125,7 @@ public final class RenewalOrder {
     }
 
     /** A node closes the connection if the outcome of a script is unknown, which happens on an overloaded machine. */
-    private static void repeatScript(RedisDriver driver, EventTimes answers, AtomicBoolean isOver) {
-        WireRequest script = driver.workOfHolder(1, COPIES);
+    private static void repeatScript(RedisDriver driver, WireRequest script, EventTimes answers, AtomicBoolean isOver) {
         while (!isOver.get()) {
             try (PipelinedLine line = driver.open()) {
                 while (!isOver.get()) {
