@@ -25,8 +25,10 @@ import org.slf4j.LoggerFactory;
 
 /** The settings of a {@link HoldfastClient}. Created by {@link HoldfastClient#builder}. */
 public final class ClientBuilder {
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+
     private List<String> endpoints = List.of();
-    private Duration timeout = Duration.ofSeconds(10);
+    private Optional<Duration> timeout = Optional.empty();
     private double drift = 0.01;
     private String namespace = "";
     private Optional<ClientTls> tls = Optional.empty();
@@ -53,6 +55,10 @@ public final class ClientBuilder {
     /**
      * Sets how long a call searches for a leader that answers.
      *
+     * <p>If many threads call at once, some wait in a queue of the client. By default, they wait as long as earlier
+     * calls are being answered. A timeout that is set here also limits that time, unless the call may wait longer for a
+     * lock.
+     *
      * @param limit greater than zero; the default is 10 s
      * @return this
      */
@@ -61,7 +67,7 @@ public final class ClientBuilder {
             throw new HoldfastException.InvalidArgument(
                     "timeout", "timeout is " + limit.toMillis() + " ms; it must be greater than 0");
         }
-        timeout = limit;
+        timeout = Optional.of(limit);
         return this;
     }
 
@@ -216,7 +222,7 @@ public final class ClientBuilder {
         Endpoints connections =
                 namespace.isEmpty() ? used.endpoints() : new Namespace(namespace).apply(used.endpoints());
         return new HoldfastClient(
-                new Router(endpoints, connections, used.clock(), timeout),
+                new Router(endpoints, connections, used.clock(), timeout.orElse(DEFAULT_TIMEOUT), timeout.isPresent()),
                 used,
                 threads,
                 drift,

@@ -1,6 +1,7 @@
 package io.holdfast.client;
 
 import io.grpc.StatusRuntimeException;
+import io.holdfast.client.internal.connect.Backoff;
 import io.holdfast.client.internal.connect.ResponseStream;
 import io.holdfast.client.internal.connect.Router;
 import io.holdfast.client.internal.protocol.CallFailure;
@@ -30,8 +31,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
     private static final Duration MAX_SILENCE = PROGRESS_INTERVAL.multipliedBy(4);
 
     private static final long VERIFY_NANOS = Duration.ofSeconds(1).toNanos();
-    private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(20).toNanos();
-    private static final long MAX_PAUSE_NANOS = Duration.ofMillis(500).toNanos();
+    private static final long MAX_PAUSE_NANOS = Duration.ofMillis(320).toNanos();
 
     /**
      * Versions without cluster ids skip twice as many log indexes at a restore. With their nodes, only this shows it.
@@ -40,6 +40,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
 
     private final Router router;
     private final ClientClock clock;
+    private final Backoff backoff;
     private final WatchRequest request;
     private final Consumer<String> interrupted;
     private final Queue<LockEvent> ready = new ArrayDeque<>();
@@ -54,7 +55,6 @@ public final class EventStream implements Watch.Source<LockEvent> {
     private @Nullable ResponseStream<io.holdfast.v1.WatchRequest, WatchResponse> responses;
     private String endpoint = "";
     private int nextNode = ThreadLocalRandom.current().nextInt(1_024);
-    private long pauseNanos = FIRST_PAUSE_NANOS;
     private boolean hasBegun;
     private boolean isInterrupted;
     private boolean isClosed;
@@ -62,6 +62,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
     EventStream(Router router, ClientClock clock, WatchRequest request, Consumer<String> interrupted) {
         this.router = router;
         this.clock = clock;
+        this.backoff = new Backoff(clock, MAX_PAUSE_NANOS);
         this.request = request;
         this.interrupted = interrupted;
         this.nextIndex = request.fromIndex();
@@ -221,7 +222,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
         hasBegun = true;
         isInterrupted = false;
         router.cluster().refreshMembers(endpoint);
-        pauseNanos = FIRST_PAUSE_NANOS;
+        backoff.reset();
     }
 
     /** Continues at another node after a pause. */
@@ -238,8 +239,7 @@ public final class EventStream implements Watch.Source<LockEvent> {
                     "no node could be watched within " + router.timeout().toMillis() + " ms (last: " + endpoint + ": "
                             + reason + ")" + Router.NEXT_STEP);
         }
-        clock.sleep(pauseNanos);
-        pauseNanos = Math.min(MAX_PAUSE_NANOS, pauseNanos * 2);
+        clock.sleep(backoff.next());
     }
 
     private void disconnect() {

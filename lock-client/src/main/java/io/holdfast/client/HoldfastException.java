@@ -107,7 +107,9 @@ public abstract sealed class HoldfastException extends RuntimeException {
         }
     }
 
-    /** No leader answered in time, or this client has too many open calls. */
+    /**
+     * No leader answered in time, or the call has waited for its whole time limit behind other calls of this client.
+     */
     public static final class Unavailable extends HoldfastException {
         private static final long serialVersionUID = 1L;
         private final boolean outcomeUnknown;

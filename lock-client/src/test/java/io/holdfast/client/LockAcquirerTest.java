@@ -46,6 +46,21 @@ class LockAcquirerTest {
     }
 
     @Test
+    void a_grant_that_arrives_late_is_renewed_with_the_same_request() throws InterruptedException {
+        cluster.onAcquire = request -> {
+            clock.passMillis(cluster.acquires.size() == 1 ? 9_000 : 0);
+            return cluster.granted(request, 65_536);
+        };
+
+        Grant grant = granted(client.acquire(TRY));
+
+        assertThat(grant.remaining()).isEqualTo(Duration.ofMillis(8_910));
+        assertThat(cluster.acquires).hasSize(2);
+        assertThat(cluster.acquires.get(1).getTag())
+                .isEqualTo(cluster.acquires.get(0).getTag());
+    }
+
+    @Test
     void a_request_whose_response_was_lost_is_repeated_with_the_same_tag() throws InterruptedException {
         AtomicInteger asked = new AtomicInteger();
         cluster.onAcquire = request -> {

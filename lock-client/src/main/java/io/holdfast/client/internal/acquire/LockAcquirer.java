@@ -50,6 +50,9 @@ public final class LockAcquirer {
     private final ClientObserver observer;
     private final AtomicInteger running = new AtomicInteger();
 
+    // The open first requests that a node may keep until their lock is granted.
+    private final AtomicInteger blockingRequests = new AtomicInteger();
+
     public LockAcquirer(
             Router router,
             RequestTags tags,
@@ -218,6 +221,11 @@ public final class LockAcquirer {
             return isForever(maxWait) ? Long.MAX_VALUE : maxWait.toNanos() - (clock.nanoTime() - start.nanos());
         }
 
+        /** {@return whether half of the TTL has passed since the last answered request was sent} */
+        private boolean isHalfOver() {
+            return ttlMillis > 0 && clock.nanoTime() - sent.nanos() > TimeUnit.MILLISECONDS.toNanos(ttlMillis) / 2;
+        }
+
         Result run(Consumer<Holder> onWaiting) throws InterruptedException {
             try {
                 Result result;
@@ -246,14 +254,20 @@ public final class LockAcquirer {
         }
 
         private Result repeat(HoldRegistry.Obtaining call, Consumer<Holder> onWaiting) throws InterruptedException {
+            boolean wasGranted = false;
             while (true) {
                 KeptLock.beforeRequest(calls.registry(), names);
-                long blockMillis = blockMillis(ttlMillis, leftNanos());
-                blockNanos = waitMillis(maxWait) == 0 ? 0 : TimeUnit.MILLISECONDS.toNanos(blockMillis);
-                AcquireCalls.Reply reply = request.send(this::call, blockMillis);
+                AcquireCalls.Reply reply = send();
                 router.cluster().learn(reply.header());
                 if (reply instanceof AcquireCalls.Held held) {
-                    return granted(call, held);
+                    if (wasGranted || !isHalfOver()) {
+                        return granted(call, held);
+                    }
+                    // The response was slow, or this thread did not run. The same request renews the lease, or reports
+                    // its end.
+                    wasGranted = true;
+                    isQueued = true;
+                    continue;
                 }
                 if (reply instanceof AcquireCalls.Over over) {
                     return refused(over.why());
@@ -276,10 +290,35 @@ public final class LockAcquirer {
             }
         }
 
+        /**
+         * Usually the node keeps the first request open until the grant. Such requests do not wait for the limit of
+         * open calls. So if there are more of them than that limit, further callers first ask for an immediate answer.
+         */
+        private AcquireCalls.Reply send() throws InterruptedException {
+            if (isQueued || maxWait.isZero()) {
+                return send(isQueued);
+            }
+            if (blockingRequests.incrementAndGet() <= router.callLimit()) {
+                try {
+                    return send(true);
+                } finally {
+                    blockingRequests.decrementAndGet();
+                }
+            }
+            blockingRequests.decrementAndGet();
+            return send(false);
+        }
+
+        private AcquireCalls.Reply send(boolean mayBlock) throws InterruptedException {
+            long blockMillis = blockMillis(ttlMillis, mayBlock ? leftNanos() : 0);
+            blockNanos = mayBlock ? TimeUnit.MILLISECONDS.toNanos(blockMillis) : 0;
+            return request.send(this::call, blockMillis);
+        }
+
         private <Q, R> R call(MethodDescriptor<Q, R> method, Q message) throws InterruptedException {
-            Router.Answered<R> answered = isQueued
-                    ? router.callAgain(method, message, blockNanos, search)
-                    : router.call(method, message, blockNanos, search);
+            Router.Answered<R> answered = maxWait.isZero()
+                    ? router.call(method, message, blockNanos, search)
+                    : router.call(method, message, blockNanos, search, leftNanos());
             sent = answered.sent();
             return answered.response();
         }
@@ -323,7 +362,8 @@ public final class LockAcquirer {
                                 LockServiceGrpc.getGetLockMethod(),
                                 GetLockRequest.newBuilder().setName(name).build(),
                                 0,
-                                HOLDER_TIMEOUT)
+                                HOLDER_TIMEOUT,
+                                0)
                         .response()
                         .getLock()
                         .getHoldersList()

@@ -176,7 +176,7 @@ public final class ClusterSurvey {
                         false,
                         failure + " within " + router.timeout().toMillis() + " ms" + causes(status) + Router.NEXT_STEP);
             }
-            clock.sleep(SEARCH_PAUSE_NANOS);
+            clock.sleep(SEARCH_PAUSE_NANOS + clock.jitter(SEARCH_PAUSE_NANOS));
         }
     }
 

@@ -1,102 +1,93 @@
 package io.holdfast.client.internal.connect;
 
-import io.grpc.MethodDescriptor;
 import io.holdfast.client.HoldfastException;
-import io.holdfast.v1.LockServiceGrpc;
-import io.holdfast.v1.SessionServiceGrpc;
+import io.holdfast.client.spi.ClientClock;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits how many calls a client has open. If all callers sent their requests at once, busy nodes would spend their
- * time on requests that have already timed out. So the others wait here, in order.
+ * Limits how many calls a client has open. Further callers wait here in a FIFO queue, where neither their leases nor
+ * the time limits of their attempts have begun. Thread safe.
  *
- * <p>The limit follows the response time, because nodes have other clients too: it grows slowly while responses are
- * fast, and shrinks quickly when they are slow (additive increase, multiplicative decrease, as in TCP).
- *
- * <p>Calls that renew or release something are not limited. Thread safe.
+ * <p>The limit works like the congestion window of TCP. Each fast response raises it by one. A slow or missing response
+ * halves it, at most once per round trip.
  */
 final class CallLimit {
-    static final int MAX = 1_024;
+    /** Also the limit before the first response. */
     static final int MIN = 32;
 
-    /** The limit before the first response. */
-    static final int INITIAL = 256;
+    static final int MAX = 1_024;
 
-    /** A response counts as no slower than this: this process may have been frozen. */
-    private static final long MAX_RESPONSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2_000);
+    /** A response is slow if it takes this much longer than twice the fastest one, which measures the distance. */
+    private static final long MAX_QUEUEING_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
-    /** Weight of the average against one new response. */
+    /** The weight of the average response time against one new response. */
     private static final int SMOOTHING = 16;
 
-    private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
-    private static final long CHANGE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private final ClientClock clock;
 
-    private static final Set<MethodDescriptor<?, ?>> UNLIMITED = Set.of(
-            LockServiceGrpc.getRenewMethod(),
-            LockServiceGrpc.getReleaseMethod(),
-            LockServiceGrpc.getReleaseAllMethod(),
-            LockServiceGrpc.getGiveUpMethod(),
-            LockServiceGrpc.getGiveUpAllMethod(),
-            SessionServiceGrpc.getRenewSessionsMethod(),
-            SessionServiceGrpc.getCloseSessionMethod());
+    // This object's monitor guards all changes.
+    private final Set<Permit> queue = new LinkedHashSet<>();
+    private int limit = MIN;
+    private int openCalls;
+    private long decreasedAtNanos;
 
-    private final Permits permits = new Permits();
+    // The endpoint of the node that has answered last, and the shortest response time of that node.
+    private String lastEndpoint = "";
+    private long fastestNanos;
 
-    // Average time of a response, without the time that a node waits for a lock.
-    private final AtomicLong usualNanos = new AtomicLong();
+    // When any call was last answered.
+    private volatile long answeredAtNanos;
 
-    // When the limit last changed.
-    private final AtomicLong changedAt;
+    // The moving average of the response time, without the time that a node waits for a lock.
+    private volatile long averageNanos;
 
-    // Written by the thread that has just set changedAt.
-    private volatile int limit = INITIAL;
-
-    private volatile LastAnswer lastAnswer = new LastAnswer("", 0);
-
-    /** The node that answered last, and when. */
-    private record LastAnswer(String endpoint, long atNanos) {}
-
-    CallLimit(long nowNanos) {
-        changedAt = new AtomicLong(nowNanos);
-    }
-
-    /** A semaphore whose capacity can shrink while permits are in use. */
-    private static final class Permits extends Semaphore {
-        private static final long serialVersionUID = 1L;
-
-        Permits() {
-            super(INITIAL, true);
-        }
-
-        void resize(int difference) {
-            if (difference > 0) {
-                release(difference);
-            } else {
-                reducePermits(-difference);
-            }
-        }
+    CallLimit(ClientClock clock) {
+        this.clock = clock;
+        this.decreasedAtNanos = clock.nanoTime();
+        this.answeredAtNanos = decreasedAtNanos;
     }
 
     /** {@return how many calls may be open now} */
-    int limit() {
+    synchronized int limit() {
         return limit;
     }
 
     /** {@return the average time of a response, in ns, without the time that a node waits for a lock} */
-    long usualNanos() {
-        return usualNanos.get();
+    long averageNanos() {
+        return averageNanos;
     }
 
-    /** Records the response to a call that did not wait for a lock. */
-    void answered(String endpoint, long nowNanos, long tookNanos) {
-        lastAnswer = new LastAnswer(endpoint, nowNanos);
-        long took = Math.min(MAX_RESPONSE_NANOS, tookNanos);
-        change(nowNanos, usualNanos.updateAndGet(usual -> usual + (took - usual) / SMOOTHING) > SLOW_NANOS);
+    /**
+     * Records a response.
+     *
+     * @param sentNanos when the call was sent
+     * @param mayHaveWaited whether the node was allowed to wait for a lock; then a slow response says nothing about
+     *     load
+     */
+    synchronized void answered(String endpoint, long sentNanos, boolean mayHaveWaited) {
+        answeredAtNanos = clock.nanoTime();
+        // This process may have been frozen, so one response cannot count for much more than an attempt.
+        long took = Math.min(2 * RetrySchedule.ATTEMPT_NANOS, answeredAtNanos - sentNanos);
+        if (!endpoint.equals(lastEndpoint)) {
+            lastEndpoint = endpoint;
+            fastestNanos = MAX_QUEUEING_DELAY_NANOS; // a node that is slow from the start is busy, not far away
+        }
+        fastestNanos = Math.min(fastestNanos, took);
+        boolean isSlow = took > 2 * fastestNanos + MAX_QUEUEING_DELAY_NANOS;
+        if (isSlow && mayHaveWaited) {
+            return;
+        }
+        averageNanos = averageNanos + (took - averageNanos) / SMOOTHING;
+        if (isSlow) {
+            decrease(sentNanos);
+        } else {
+            limit = Math.min(MAX, limit + 1);
+            admit();
+        }
     }
 
     /**
@@ -104,63 +95,131 @@ final class CallLimit {
      * because the node may be dead.
      *
      * @param sentNanos when the call was sent
-     * @return whether the node has answered another call since then
+     * @return whether the node has answered another call since then, so that it is busy and not dead
      */
-    boolean isBusy(String endpoint, long nowNanos, long sentNanos) {
-        change(nowNanos, true);
-        LastAnswer last = lastAnswer;
-        return last.endpoint.equals(endpoint) && last.atNanos - sentNanos > 0;
+    synchronized boolean overloaded(String endpoint, long sentNanos) {
+        decrease(sentNanos);
+        return lastEndpoint.equals(endpoint) && answeredAtNanos - sentNanos > 0;
     }
 
-    private void change(long nowNanos, boolean isSlow) {
-        long last = changedAt.get();
-        if (nowNanos - last < CHANGE_INTERVAL_NANOS || !changedAt.compareAndSet(last, nowNanos)) {
-            return;
+    /** A call that was sent before the last decrease says nothing about the present limit. */
+    private void decrease(long sentNanos) {
+        if (sentNanos - decreasedAtNanos >= 0) {
+            decreasedAtNanos = clock.nanoTime();
+            limit = Math.max(MIN, limit / 2);
         }
-        int before = limit;
-        int next = isSlow ? Math.max(MIN, before * 3 / 4) : Math.min(MAX, before + MIN);
-        limit = next;
-        permits.resize(next - before);
+    }
+
+    private void admit() {
+        while (openCalls < limit && !queue.isEmpty()) {
+            Iterator<Permit> first = queue.iterator();
+            first.next().grant();
+            first.remove();
+        }
     }
 
     /**
-     * Waits until a call may be sent.
+     * Waits until a call may be sent. The timeout starts again whenever another call is answered.
      *
+     * @param maxWaitNanos the time after which responses no longer extend the timeout; can be {@link Long#MAX_VALUE}
      * @return the permit, to be closed when the call has ended
-     * @throws HoldfastException.Unavailable if there is none in time; nothing was sent
+     * @throws HoldfastException.Unavailable if the timeout ends; nothing was sent
      */
-    Permit enter(MethodDescriptor<?, ?> method, long timeoutNanos) throws InterruptedException {
-        if (UNLIMITED.contains(method)) {
-            return () -> {};
-        }
-        if (!permits.tryAcquire(timeoutNanos, TimeUnit.NANOSECONDS)) {
-            throw new HoldfastException.Unavailable(
-                    false,
-                    "too many requests: this client has " + limit + " open calls, and none ended within "
-                            + TimeUnit.NANOSECONDS.toMillis(timeoutNanos) + " ms; use fewer threads, or try later");
-        }
-        AtomicBoolean isReleased = new AtomicBoolean();
-        return () -> {
-            if (isReleased.compareAndSet(false, true)) {
-                permits.release();
+    Permit acquire(long timeoutNanos, long maxWaitNanos) throws InterruptedException {
+        Permit permit = new Permit(timeoutNanos);
+        synchronized (this) {
+            if (openCalls < limit) {
+                permit.grant();
+                return permit;
             }
-        };
-    }
-
-    /** Allows one call. Only the first {@link #close} counts. */
-    interface Permit extends AutoCloseable {
-        @Override
-        void close();
-    }
-
-    /**
-     * Releases the permit of a call that takes longer than a response needs: it waits for a lock at the node, where
-     * that costs nothing.
-     */
-    void releaseAfter(Permit permit, long nanos) {
-        if (permits.availablePermits() < limit / 2) {
-            CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run)
-                    .execute(permit::close);
+            queue.add(permit);
         }
+        try {
+            permit.await(Math.max(timeoutNanos, maxWaitNanos));
+            return permit;
+        } catch (InterruptedException | RuntimeException e) {
+            permit.close();
+            throw e;
+        }
+    }
+
+    /** {@return a permit at once, even above the limit; other calls then wait longer} */
+    synchronized Permit acquireNow(long timeoutNanos) {
+        Permit permit = new Permit(timeoutNanos);
+        permit.grant();
+        return permit;
+    }
+
+    /** A place in the queue, and then the right to one open call. */
+    final class Permit implements AutoCloseable {
+        private final CountDownLatch granted = new CountDownLatch(1);
+        private long leftNanos;
+        private boolean hasWaited;
+
+        // Whether this permit counts as an open call. Guarded by the monitor of the limit.
+        private boolean isOpen;
+
+        private Permit(long timeoutNanos) {
+            this.leftNanos = timeoutNanos;
+        }
+
+        /** {@return what the wait in the queue has left of the timeout, in ns} */
+        long leftNanos() {
+            return leftNanos;
+        }
+
+        /** {@return whether the call was in the queue} */
+        boolean hasWaited() {
+            return hasWaited;
+        }
+
+        private void grant() {
+            isOpen = true;
+            openCalls++;
+            granted.countDown();
+        }
+
+        private void await(long maxWaitNanos) throws InterruptedException {
+            long start = clock.nanoTime();
+            long timeoutNanos = leftNanos;
+            hasWaited = true;
+            while (true) {
+                boolean isGranted = granted.await(leftNanos, TimeUnit.NANOSECONDS);
+                long now = clock.nanoTime();
+                long silence = Math.min(now - start, now - answeredAtNanos);
+                leftNanos = Math.max(0, Math.min(timeoutNanos - Math.max(0, silence), maxWaitNanos - (now - start)));
+                if (isGranted) {
+                    return;
+                }
+                if (leftNanos == 0) {
+                    throw timedOut(now - start, silence >= timeoutNanos);
+                }
+            }
+        }
+
+        /** Only the first call has an effect. */
+        @Override
+        public void close() {
+            synchronized (CallLimit.this) {
+                if (isOpen) {
+                    isOpen = false;
+                    openCalls--;
+                    admit();
+                } else {
+                    queue.remove(this);
+                }
+            }
+        }
+    }
+
+    private HoldfastException timedOut(long waitedNanos, boolean isSilent) {
+        long millis = TimeUnit.NANOSECONDS.toMillis(waitedNanos);
+        return new HoldfastException.Unavailable(
+                false,
+                isSilent
+                        ? "no leader answered the earlier calls of this client, so this one was not sent within "
+                                + millis + " ms" + Router.NEXT_STEP
+                        : "too many requests: this call was not sent within " + millis + " ms, because this client has "
+                                + limit() + " open calls; use fewer threads, or a longer timeout or wait");
     }
 }

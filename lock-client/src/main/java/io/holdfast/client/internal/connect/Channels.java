@@ -63,10 +63,10 @@ public final class Channels implements Endpoints {
     private static final long MIN_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * While a connection is being opened, it is not replaced before this time. On a busy machine, that can take longer
-     * than the time limits of several calls.
+     * A connection that is still being opened is not replaced before this time. When many clients connect, its TLS
+     * handshake waits in a queue at the node, and a new connection would start at the end of that queue.
      */
-    private static final long MAX_OPENING_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long MAX_OPENING_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     /** A replaced connection stays open for its calls. This is the time between two checks whether they have ended. */
     private static final long RETIRE_SECONDS = 5;
@@ -90,15 +90,23 @@ public final class Channels implements Endpoints {
     // Set once.
     private volatile boolean isClosed;
 
+    /**
+     * Renewals have a shared stream of their own. So they do not wait behind other calls, and the node can give their
+     * messages priority, which it does only for a message that contains nothing else.
+     */
+    private enum Lane {
+        RENEWALS,
+        OTHERS
+    }
+
     /** A connection to one node. */
     private static final class Connection {
         final ManagedChannel channel;
         final NodeSockets sockets;
-        final long openedNanos = System.nanoTime();
         final AtomicInteger calls = new AtomicInteger();
 
-        // Replaced under this object's monitor.
-        volatile @Nullable SharedStream stream;
+        // The present stream of each lane. Changed under this object's monitor.
+        final Map<Lane, SharedStream> streams = new ConcurrentHashMap<>();
 
         Connection(ManagedChannel channel, NodeSockets sockets) {
             this.channel = channel;
@@ -111,14 +119,14 @@ public final class Channels implements Endpoints {
 
         /** {@return the stream for calls with the same headers; null if the next call should go alone} */
         @Nullable
-        SharedStream stream(String headers) {
+        SharedStream stream(Lane lane, String headers) {
             if (calls.get() < SINGLE_CALLS && calls.getAndIncrement() < SINGLE_CALLS) {
                 return null;
             }
-            SharedStream present = stream;
+            SharedStream present = streams.get(lane);
             if (present == null || !present.isFor(headers)) {
                 synchronized (this) {
-                    present = stream;
+                    present = streams.get(lane);
                     if (present != null && present.isUnknown()) {
                         return null;
                     }
@@ -127,7 +135,7 @@ public final class Channels implements Endpoints {
                             present.endWhenIdle();
                         }
                         present = new SharedStream(channel, headers);
-                        stream = present;
+                        streams.put(lane, present);
                     }
                 }
             }
@@ -156,7 +164,8 @@ public final class Channels implements Endpoints {
 
     @Override
     public <Q, R> R call(String endpoint, MethodDescriptor<Q, R> method, Q request, Duration limit) {
-        SharedStream stream = connection(endpoint).stream(token() + " " + clusterId);
+        Lane lane = CallKind.of(method) == CallKind.RENEWAL ? Lane.RENEWALS : Lane.OTHERS;
+        SharedStream stream = connection(endpoint).stream(lane, token() + " " + clusterId);
         R response = null;
         if (stream != null) {
             try {
@@ -175,8 +184,9 @@ public final class Channels implements Endpoints {
         if (connection == null || isSuspect(connection)) {
             connection = open.compute(endpoint, this::usable);
         }
-        if (connection.channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-            // After a refused connection, gRPC would wait for up to two minutes. The router has pauses of its own.
+        if (connection.channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE
+                && connection.sockets.ageNanos() > RetrySchedule.MAX_PAUSE_NANOS) {
+            // After a refused connection, gRPC would wait for up to two minutes. One pause of the router is enough.
             connection.channel.resetConnectBackoff();
         }
         return connection;
@@ -216,8 +226,9 @@ public final class Channels implements Endpoints {
         if (connection.hasReceivedSince(suspectBefore.get())) {
             return false;
         }
-        boolean isOpening = connection.channel.getState(false) == ConnectivityState.CONNECTING;
-        return System.nanoTime() - connection.openedNanos > (isOpening ? MAX_OPENING_NANOS : MIN_AGE_NANOS);
+        // After a failure, gRPC reports TRANSIENT_FAILURE and not CONNECTING while it opens the next connection.
+        boolean isReady = connection.channel.getState(false) == ConnectivityState.READY;
+        return connection.sockets.ageNanos() > (isReady ? MIN_AGE_NANOS : MAX_OPENING_NANOS);
     }
 
     private Connection usable(String endpoint, @Nullable Connection present) {
@@ -236,11 +247,10 @@ public final class Channels implements Endpoints {
     private void retireLater(Connection connection) {
         CompletableFuture.delayedExecutor(RETIRE_SECONDS, TimeUnit.SECONDS, Runnable::run)
                 .execute(() -> {
-                    SharedStream stream = connection.stream;
                     if (isClosed) {
                         return;
                     }
-                    if (stream == null || stream.endIfIdle()) {
+                    if (connection.streams.values().stream().allMatch(SharedStream::endIfIdle)) {
                         connection.channel.shutdown(); // other streams continue; keep-alive ends them if it is dead
                         retired.removeIf(it -> it.channel.isTerminated());
                     } else {

@@ -73,6 +73,17 @@ public final class ClusterView {
     private volatile long leaseTimeSeenAt;
     private volatile boolean hasLeaseTime;
 
+    // Each of these requests is sent once for all callers that need it at the same time.
+    private final SingleFlight discovery;
+    private final SingleFlight comparison;
+    private final Map<String, SingleFlight> verifications = new ConcurrentHashMap<>();
+
+    // The time limit for the status of one node during a discovery. Only the thread of the discovery uses it.
+    private long discoveryLimitNanos = NodeCalls.STATUS_NANOS;
+
+    // Why the last attempt of a discovery failed, as a part of a message; empty after a success.
+    private volatile String discoveryFailure = "";
+
     private final ClusterIdentity identity = new ClusterIdentity();
     private final ClusterSelection selection;
 
@@ -100,6 +111,8 @@ public final class ClusterView {
         this.endpoints = configured;
         this.addresses = new MemberAddresses(configured);
         this.membersSeenAt = new AtomicLong(clock.nanoTime());
+        this.discovery = new SingleFlight(clock, this::noNodeAnswered);
+        this.comparison = new SingleFlight(clock, this::noNodeAnswered);
         this.selection = new ClusterSelection(configured);
         this.isOneCluster = configured.size() == 1;
         this.surveyedAt = clock.nanoTime() - SURVEY_PAUSE_NANOS;
@@ -286,17 +299,26 @@ public final class ClusterView {
         return status;
     }
 
-    /** Asks one node after the other for its status until one answers. */
+    /** Asks one node after the other for its status until one answers, or waits for the caller that is doing so. */
     void discover(Duration callTimeout) throws InterruptedException {
+        discovery.run(callTimeout, this::askInTurn);
+    }
+
+    private void askInTurn(Duration callTimeout) throws InterruptedException {
         long end = clock.nanoTime() + callTimeout.toNanos();
         int first = next;
-        long pause = RetrySchedule.FIRST_PAUSE_NANOS;
+        Backoff backoff = new Backoff(clock, RetrySchedule.MAX_PAUSE_NANOS);
+        boolean wasLate = false;
         for (int i = 0; ; i++) {
             nodes.requireOpen(Context.ROOT);
             List<String> all = endpoints;
             String endpoint = all.get(Math.floorMod(first + i, all.size()));
+            boolean endsRound = i % all.size() == all.size() - 1;
+            long limit = Math.max(NodeCalls.STATUS_NANOS, Math.min(discoveryLimitNanos, end - clock.nanoTime()));
             try {
-                learn(endpoint, nodes.status(endpoint, false, NodeCalls.STATUS_NANOS));
+                learn(endpoint, nodes.status(endpoint, false, limit));
+                discoveryLimitNanos = NodeCalls.STATUS_NANOS;
+                discoveryFailure = "";
                 return;
             } catch (ClusterIdentity.ForeignNode e) {
                 exclude(endpoint, e);
@@ -307,18 +329,31 @@ public final class ClusterView {
                     throw failure.toException(false); // all nodes have the same access tokens
                 }
                 next = first + i + 1;
-                if (clock.nanoTime() - end >= 0) {
-                    throw new HoldfastException.Unavailable(
-                            false,
-                            "no node answered within " + callTimeout.toMillis() + " ms (last: " + endpoint + ": "
-                                    + failure.message() + ")" + tlsHint(endpoint, failure) + Router.NEXT_STEP);
+                wasLate |= failure.isLate();
+                String cause = " (last: " + endpoint + ": " + failure.message() + ")";
+                boolean isOver = clock.nanoTime() - end >= 0;
+                discoveryFailure = isOver ? cause + tlsHint(endpoint, failure) : cause;
+                if (isOver) {
+                    throw noNodeAnswered(callTimeout);
                 }
             }
-            if (i % all.size() == all.size() - 1) {
-                clock.sleep(pause);
-                pause = Math.min(RetrySchedule.MAX_PAUSE_NANOS, pause * 2);
+            if (endsRound) {
+                // A frozen node must not delay the others, so the limit only grows after each node has had its turn.
+                if (wasLate) {
+                    discoveryLimitNanos =
+                            Math.min(2 * limit, RetrySchedule.ATTEMPT_FACTOR * RetrySchedule.ATTEMPT_NANOS);
+                }
+                wasLate = false;
+                clock.sleep(backoff.next());
             }
         }
+    }
+
+    /** {@return the exception for a caller whose timeout has ended during a discovery} */
+    HoldfastException noNodeAnswered(Duration callTimeout) {
+        return new HoldfastException.Unavailable(
+                false,
+                "no node answered within " + callTimeout.toMillis() + " ms" + discoveryFailure + Router.NEXT_STEP);
     }
 
     /** Asks a node that has just answered for the members, if the list is old. Does not wait for the response. */
@@ -368,9 +403,12 @@ public final class ClusterView {
      * @throws HoldfastException.Unavailable if no node answers
      */
     void requireOneCluster(Duration callTimeout) throws InterruptedException {
-        if (isOneCluster) {
-            return;
+        if (!isOneCluster) {
+            comparison.run(callTimeout, this::compareClusters);
         }
+    }
+
+    private void compareClusters(Duration callTimeout) throws InterruptedException {
         if (configured.stream().noneMatch(identity::isVerified)) {
             discover(callTimeout);
         }
@@ -402,12 +440,22 @@ public final class ClusterView {
      *
      * @throws StatusRuntimeException if it does not answer, or belongs to another cluster
      */
-    public void verify(String endpoint, long limitNanos) {
-        if (configured.size() == 1 || identity.isVerified(endpoint)) {
-            return;
+    public void verify(String endpoint, long limitNanos) throws InterruptedException {
+        if (configured.size() > 1 && !identity.isVerified(endpoint)) {
+            verifications
+                    .computeIfAbsent(
+                            endpoint,
+                            it -> new SingleFlight(clock, limit -> Status.DEADLINE_EXCEEDED.asRuntimeException()))
+                    .run(Duration.ofNanos(limitNanos), limit -> askForCluster(endpoint, limit));
         }
+    }
+
+    private void askForCluster(String endpoint, Duration limit) throws InterruptedException {
         try {
-            learn(endpoint, nodes.status(endpoint, false, limitNanos));
+            learn(endpoint, nodes.status(endpoint, false, limit.toNanos()));
+        } catch (StatusRuntimeException e) {
+            NodeCalls.requireNotInterrupted(); // the other callers must not get the error of an interrupt
+            throw e;
         } catch (ClusterIdentity.ForeignNode e) {
             exclude(endpoint, e);
             throw Status.UNAVAILABLE.withDescription(e.getMessage()).asRuntimeException();

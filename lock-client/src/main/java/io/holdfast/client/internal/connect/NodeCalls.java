@@ -17,11 +17,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /** Sends one request to one node, and explains why an endpoint does not answer. Never retries. Thread safe. */
 final class NodeCalls {
-    /** Time limit for the status of a node. */
+    /** The first time limit for the status of a node. It is short, so that a frozen node costs little time. */
     static final long STATUS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final List<String> configured;
@@ -30,6 +31,10 @@ final class NodeCalls {
 
     // What was found at endpoints that do not use gRPC; an empty text if nothing was found.
     private final Map<String, String> diagnoses = new ConcurrentHashMap<>();
+
+    // Whether a thread is probing TLS, and the last result for each endpoint, which the other threads use meanwhile.
+    private final AtomicBoolean isProbingTls = new AtomicBoolean();
+    private final Map<String, String> tlsHints = new ConcurrentHashMap<>();
 
     // Set once.
     private volatile boolean isClosed;
@@ -119,12 +124,22 @@ final class NodeCalls {
 
     /** {@return what is wrong with TLS, as the end of a message; empty if nothing is} */
     String tlsHint(String endpoint, CallFailure failure) {
-        return !failure.isBrokenConnection()
-                ? ""
-                : connections
-                        .diagnoseTls(endpoint)
-                        .map(it -> "; " + it.message())
-                        .orElse("");
+        if (!failure.isBrokenConnection()) {
+            return "";
+        }
+        if (isProbingTls.compareAndSet(false, true)) {
+            try {
+                tlsHints.put(
+                        endpoint,
+                        connections
+                                .diagnoseTls(endpoint)
+                                .map(it -> "; " + it.message())
+                                .orElse(""));
+            } finally {
+                isProbingTls.set(false);
+            }
+        }
+        return tlsHints.getOrDefault(endpoint, "");
     }
 
     static void requireNotInterrupted() throws InterruptedException {

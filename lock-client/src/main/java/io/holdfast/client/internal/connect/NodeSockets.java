@@ -34,6 +34,9 @@ final class NodeSockets extends SocketFactory {
     // Written by the thread that reads from the socket.
     private volatile long receivedNanos = System.nanoTime();
 
+    // When the latest socket began to connect, or when this object was created.
+    private volatile long connectingNanos = System.nanoTime();
+
     /**
      * Creates a factory.
      *
@@ -47,6 +50,11 @@ final class NodeSockets extends SocketFactory {
     /** {@return when data last arrived, or when this object was created, in terms of {@link System#nanoTime}} */
     long receivedNanos() {
         return receivedNanos;
+    }
+
+    /** {@return how long ago the latest socket began to connect, in ns} */
+    long ageNanos() {
+        return System.nanoTime() - connectingNanos;
     }
 
     /** Returns a resolver that leaves the resolution to this class. */
@@ -100,6 +108,7 @@ final class NodeSockets extends SocketFactory {
     /** Tries the addresses of a host one after the other. */
     @Override
     public Socket createSocket(String to, int toPort) throws IOException {
+        connectingNanos = System.nanoTime();
         IOException failure = null;
         for (InetAddress address : addresses(to)) {
             Socket socket = new RecordingSocket();

@@ -32,19 +32,24 @@ public final class RequestTags {
      * @param timeout how long to search for a node that reports the lease time
      */
     public <T> T with(Optional<String> givenId, Duration timeout, Tagged<T> request) throws InterruptedException {
-        RequestTag tag = create(givenId, timeout);
-        String cluster = router.cluster().clusterId();
-        try {
-            return request.run(tag);
-        } catch (HoldfastException.TooLate e) {
-            router.cluster().forgetLeaseTime();
-            // Earlier attempts that went to a cluster which has been replaced since then no longer count.
-            boolean isReplaced =
-                    !cluster.isEmpty() && !cluster.equals(router.cluster().clusterId());
-            if (!isReplaced && (e.mayHaveTakenEffect() || givenId.isPresent())) {
-                throw e;
+        for (boolean isFirst = true; ; isFirst = false) {
+            RequestTag tag = create(givenId, timeout);
+            String cluster = router.cluster().clusterId();
+            long start = router.clock().nanoTime();
+            try {
+                return request.run(tag);
+            } catch (HoldfastException.TooLate e) {
+                router.cluster().forgetLeaseTime();
+                // Earlier attempts that went to a cluster which has been replaced since then no longer count.
+                boolean isReplaced =
+                        !cluster.isEmpty() && !cluster.equals(router.cluster().clusterId());
+                boolean isSafe = isReplaced || !(e.mayHaveTakenEffect() || givenId.isPresent());
+                // A tag also becomes too old while its call waits in the queue of this client.
+                boolean hasWaited = router.clock().nanoTime() - start > timeout.toNanos();
+                if (!isSafe || !(isFirst || hasWaited)) {
+                    throw e;
+                }
             }
-            return request.run(create(givenId, timeout));
         }
     }
 

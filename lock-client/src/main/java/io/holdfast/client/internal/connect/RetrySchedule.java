@@ -13,7 +13,7 @@ public final class RetrySchedule {
     static final long ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_000);
 
     /**
-     * An attempt may take this many times as long as a usual response. With less, busy nodes would get the same
+     * An attempt may take this many times as long as an average response. With less, busy nodes would get the same
      * requests again and again.
      */
     static final int ATTEMPT_FACTOR = 4;
@@ -27,14 +27,14 @@ public final class RetrySchedule {
     /** With a short timeout, the minimum is this part of the timeout. */
     private static final int MIN_ATTEMPT_PART = 5;
 
-    static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    /** The longest pause between two attempts, without its jitter. */
     static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final ClientClock clock;
     private final long blockNanos;
     private final long timeoutNanos;
+    private final Backoff backoff;
     private long endNanos;
-    private long pauseNanos = FIRST_PAUSE_NANOS;
     private long limitNanos;
     private long sentNanos;
     private boolean mayHaveArrived;
@@ -49,21 +49,22 @@ public final class RetrySchedule {
         this.clock = clock;
         this.blockNanos = blockNanos;
         this.timeoutNanos = timeoutNanos;
+        this.backoff = new Backoff(clock, MAX_PAUSE_NANOS);
         this.endNanos = clock.nanoTime() + Math.max(timeoutNanos, blockNanos + ATTEMPT_NANOS);
     }
 
     /**
      * Begins an attempt.
      *
-     * @param usualNanos the average time of a response
+     * @param averageNanos the average time of a response
      * @return how long to wait for the response
      */
-    public long begin(long usualNanos) {
+    public long begin(long averageNanos) {
         sentNanos = clock.nanoTime();
         // A short block comes from a short TTL: then a waiting client must send its next request soon.
         long fast = blockNanos == 0 ? ATTEMPT_NANOS : Math.max(ATTEMPT_NANOS / 2, Math.min(ATTEMPT_NANOS, blockNanos));
         limitNanos =
-                Math.min(Math.max(fast, ATTEMPT_FACTOR * usualNanos) + blockNanos, Math.max(1, endNanos - sentNanos));
+                Math.min(Math.max(fast, ATTEMPT_FACTOR * averageNanos) + blockNanos, Math.max(1, endNanos - sentNanos));
         return limitNanos;
     }
 
@@ -78,8 +79,7 @@ public final class RetrySchedule {
         long now = clock.nanoTime();
         // If this process was frozen, that time does not count.
         endNanos += Math.max(0, now - sentNanos - limitNanos);
-        long pause = pauseNanos + clock.jitter(pauseNanos);
-        pauseNanos = Math.min(MAX_PAUSE_NANOS, 2 * pauseNanos);
+        long pause = backoff.next();
         long minimum = Math.min(MIN_ATTEMPT_NANOS, timeoutNanos / MIN_ATTEMPT_PART);
         return endNanos - now <= pause + minimum ? OptionalLong.empty() : OptionalLong.of(pause);
     }

@@ -32,26 +32,40 @@ public final class Router implements AutoCloseable {
     private final Endpoints connections;
     private final ClientClock clock;
     private final Duration timeout;
+
+    // How long a call that does not wait for a lock may stay in the queue of this client while others are answered.
+    private final long maxQueueNanos;
+
     private final CallLimit calls;
+    private final SingleFlight leaseTimeRequest;
     private final NodeCalls nodes;
     private final ClusterView cluster;
 
     // Cancelled when the client starts to close. Calls that can wait at a node run in it.
     private final Context.CancellableContext waitingCalls = Context.ROOT.withCancellation();
 
+    /** Creates a router whose timeout includes the time in the queue of this client. */
+    public Router(List<String> endpoints, Endpoints connections, ClientClock clock, Duration timeout) {
+        this(endpoints, connections, clock, timeout, true);
+    }
+
     /**
      * Creates a router.
      *
      * @param timeout how long a call searches for a leader that answers
+     * @param includesQueue whether the timeout also runs while a call waits behind others that are being answered
      */
-    public Router(List<String> endpoints, Endpoints connections, ClientClock clock, Duration timeout) {
+    public Router(
+            List<String> endpoints, Endpoints connections, ClientClock clock, Duration timeout, boolean includesQueue) {
         List<String> configured = List.copyOf(endpoints);
         this.nodes = new NodeCalls(configured, connections, clock);
         this.cluster = new ClusterView(configured, nodes, connections, clock);
         this.connections = connections;
         this.clock = clock;
         this.timeout = timeout;
-        this.calls = new CallLimit(clock.nanoTime());
+        this.maxQueueNanos = includesQueue ? 0 : Long.MAX_VALUE;
+        this.calls = new CallLimit(clock);
+        this.leaseTimeRequest = new SingleFlight(clock, cluster::noNodeAnswered);
     }
 
     /**
@@ -80,52 +94,59 @@ public final class Router implements AutoCloseable {
      *
      * @param blockNanos how long the node may wait before it answers, for example for a lock
      * @param callTimeout how long to try, not counting {@code blockNanos}
-     * @throws HoldfastException if a retry is of no use, no node answers in time, or this client has too many open
-     *     calls
+     * @throws HoldfastException if a retry is of no use, or no node answers in time
      */
     public <Q, R> Answered<R> call(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout)
             throws InterruptedException {
-        cluster.requireOneCluster(callTimeout);
-        // The other half of the time is for the response.
-        try (CallLimit.Permit permit = calls.enter(method, callTimeout.toNanos() / 2)) {
-            if (blockNanos > 0) {
-                calls.releaseAfter(
-                        permit, RetrySchedule.ATTEMPT_FACTOR * calls.usualNanos() + RetrySchedule.MIN_ATTEMPT_NANOS);
-            }
-            return repeat(method, request, blockNanos, callTimeout);
-        }
+        return call(method, request, blockNanos, callTimeout, maxQueueNanos);
     }
 
     /**
-     * Like {@link #call}, for a request that renews a place in a queue. Like other renewals, it does not wait behind
-     * new calls.
+     * Like {@link #call}, for a caller that has a time limit of its own.
+     *
+     * @param maxWaitNanos how long the call may stay in the queue of this client while other calls are answered, if
+     *     that is longer than {@code callTimeout}
      */
-    public <Q, R> Answered<R> callAgain(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout)
+    public <Q, R> Answered<R> call(
+            MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout, long maxWaitNanos)
             throws InterruptedException {
         cluster.requireOneCluster(callTimeout);
-        return repeat(method, request, blockNanos, callTimeout);
+        long timeoutNanos = callTimeout.toNanos();
+        CallKind kind = CallKind.of(method);
+        // A call that waits for a lock at the node costs nothing there, and must not keep other calls waiting.
+        if (kind == CallKind.RENEWAL || blockNanos > 0) {
+            return repeat(method, request, blockNanos, callTimeout, timeoutNanos);
+        }
+        try (CallLimit.Permit permit =
+                kind == CallKind.RELEASE ? calls.acquireNow(timeoutNanos) : calls.acquire(timeoutNanos, maxWaitNanos)) {
+            if (permit.hasWaited()) {
+                requireOpen();
+            }
+            return repeat(method, request, 0, callTimeout, permit.leftNanos());
+        }
     }
 
-    private <Q, R> Answered<R> repeat(MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout)
+    private <Q, R> Answered<R> repeat(
+            MethodDescriptor<Q, R> method, Q request, long blockNanos, Duration callTimeout, long leftNanos)
             throws InterruptedException {
-        RetrySchedule schedule = new RetrySchedule(clock, blockNanos, callTimeout.toNanos());
+        RetrySchedule schedule = new RetrySchedule(clock, blockNanos, leftNanos);
         String cause = "";
+        int lateAttempts = 0;
+        long assumedNanos = 0;
         Context context = blockNanos > 0 ? waitingCalls : Context.ROOT;
         while (true) {
             nodes.requireOpen(context);
             String endpoint = cluster.target();
+            // A lease counts from here (I3): before the request leaves, and after its wait in the queue of this client.
             ClientClock.Reading sent = clock.read();
-            long limit = schedule.begin(calls.usualNanos());
+            long limit = schedule.begin(Math.max(calls.averageNanos(), assumedNanos));
             CallFailure failure;
             boolean isSent = false;
             try {
                 cluster.verify(endpoint, limit);
                 isSent = true;
                 R response = nodes.send(method, request, endpoint, limit, context);
-                if (blockNanos == 0) {
-                    long now = clock.nanoTime();
-                    calls.answered(endpoint, now, now - sent.nanos());
-                }
+                calls.answered(endpoint, sent.nanos(), blockNanos > 0);
                 cluster.refreshMembers(endpoint);
                 return new Answered<>(response, sent);
             } catch (StatusRuntimeException e) {
@@ -140,8 +161,13 @@ public final class Router implements AutoCloseable {
             // "No answer in time" does not replace an earlier cause that says more.
             cause = failure.isLate() && !cause.isEmpty() ? cause : endpoint + ": " + failure.message();
             // The request stays at a busy node. Another node would forward it there and add to the load.
-            if (!failure.isOverload() || !calls.isBusy(endpoint, clock.nanoTime(), sent.nanos())) {
+            if (!failure.isOverload() || !calls.overloaded(endpoint, sent.nanos())) {
                 cluster.skip(endpoint);
+            }
+            // If all nodes are late, they are probably slow and not dead. So the time limit doubles, up to 4 s.
+            if (failure.isLate() && ++lateAttempts % cluster.endpoints().size() == 0) {
+                assumedNanos =
+                        Math.min(RetrySchedule.ATTEMPT_NANOS, 2 * (limit - blockNanos) / RetrySchedule.ATTEMPT_FACTOR);
             }
             OptionalLong pause = schedule.failed(isSent && failure.isIndefinite());
             if (pause.isEmpty()) {
@@ -205,6 +231,11 @@ public final class Router implements AutoCloseable {
         return cluster;
     }
 
+    /** {@return how many calls may be open now; it follows the load of the cluster} */
+    public int callLimit() {
+        return calls.limit();
+    }
+
     public ClientClock clock() {
         return clock;
     }
@@ -236,6 +267,13 @@ public final class Router implements AutoCloseable {
      * @throws HoldfastException.Unavailable if no node does
      */
     public long leaseTime(Duration callTimeout) throws InterruptedException {
+        if (!cluster.hasRecentLeaseTime()) {
+            leaseTimeRequest.run(callTimeout, this::requestLeaseTime);
+        }
+        return cluster.leaseTime();
+    }
+
+    private void requestLeaseTime(Duration callTimeout) throws InterruptedException {
         cluster.findNode(callTimeout);
         if (!cluster.hasRecentLeaseTime()) {
             // That node has not caught up. With its time, the leader would refuse the request as too old.
@@ -251,6 +289,5 @@ public final class Router implements AutoCloseable {
                 cluster.discover(callTimeout);
             }
         }
-        return cluster.leaseTime();
     }
 }

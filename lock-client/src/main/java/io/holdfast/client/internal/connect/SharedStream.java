@@ -159,17 +159,22 @@ final class SharedStream implements StreamObserver<CallAnswers> {
     }
 
     private void sendMessage() {
-        Calls.Builder message = Calls.newBuilder();
+        // In a message of their own, so that a message with renewals contains nothing else.
+        Calls.Builder cancellations = Calls.newBuilder();
         for (Long number = cancelled.poll(); number != null; number = cancelled.poll()) {
-            message.addCancelled(number);
+            cancellations.addCancelled(number);
         }
+        Calls.Builder message = Calls.newBuilder();
         int bytes = 0;
         for (Calls.Call call = calls.poll(); call != null; call = bytes < MAX_BYTES ? calls.poll() : null) {
             message.addCalls(call);
             bytes += call.getSerializedSize();
         }
-        if (end == null) {
+        if (end == null && message.getCallsCount() > 0) {
             requests.onNext(message.build());
+        }
+        if (end == null && cancellations.getCancelledCount() > 0) {
+            requests.onNext(cancellations.build());
         }
     }
 

@@ -1,6 +1,7 @@
 package io.holdfast.client.internal.connect;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.InsecureChannelCredentials;
@@ -15,13 +16,19 @@ import io.holdfast.client.FakeNodes;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
 import io.holdfast.client.LockRequest;
+import io.holdfast.v1.AcquireRequest;
+import io.holdfast.v1.CallAnswers;
+import io.holdfast.v1.CallServiceGrpc;
+import io.holdfast.v1.Calls;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.holdfast.v1.KeepAliveRequest;
 import io.holdfast.v1.KeepAliveResponse;
+import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.Member;
 import io.holdfast.v1.RenewLeasesResponse;
+import io.holdfast.v1.RenewRequest;
 import io.holdfast.v1.SessionServiceGrpc;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,7 +37,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -189,11 +199,72 @@ class ChannelsIT {
     @Test
     void a_connection_that_opens_slowly_is_not_replaced() throws Exception {
         DeadConnections node = nodes.get(0);
-        node.openSlowly(1_500);
-        try (HoldfastClient one = HoldfastClient.connect(node.endpoint())) {
+        node.openSlowly(6_500);
+        try (HoldfastClient one = HoldfastClient.builder()
+                .endpoints(List.of(node.endpoint()))
+                .timeout(Duration.ofMinutes(1))
+                .build()) {
             assertThat(one.acquire(LockRequest.of("a"))).isInstanceOf(Acquisition.Granted.class);
         }
         assertThat(node.connections()).isEqualTo(1);
+    }
+
+    @Test
+    void renewals_have_a_shared_stream_of_their_own() throws IOException {
+        List<Set<String>> streams = new CopyOnWriteArrayList<>();
+        Server server = OkHttpServerBuilder.forPort(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), InsecureServerCredentials.create())
+                .addService(new MethodRecorder(streams))
+                .build()
+                .start();
+        servers.add(server);
+        String endpoint = InetAddress.getLoopbackAddress().getHostAddress() + ":" + server.getPort();
+        Duration limit = Duration.ofMinutes(1);
+
+        try (Channels channels = new Channels(InsecureChannelCredentials.create(), Optional.empty())) {
+            for (int i = 0; i < 10; i++) {
+                // The first calls do not use a stream, and this server refuses them.
+                var unused = catchThrowable(() -> channels.call(
+                        endpoint, LockServiceGrpc.getAcquireMethod(), AcquireRequest.getDefaultInstance(), limit));
+                unused = catchThrowable(() -> channels.call(
+                        endpoint, LockServiceGrpc.getRenewMethod(), RenewRequest.getDefaultInstance(), limit));
+            }
+        }
+
+        assertThat(streams)
+                .containsExactly(Set.of("holdfast.v1.LockService/Acquire"), Set.of("holdfast.v1.LockService/Renew"));
+    }
+
+    /** Records the methods of each shared stream, and answers each call with an empty response. */
+    private static final class MethodRecorder extends CallServiceGrpc.CallServiceImplBase {
+        private final List<Set<String>> streams;
+
+        MethodRecorder(List<Set<String>> streams) {
+            this.streams = streams;
+        }
+
+        @Override
+        public StreamObserver<Calls> carryCalls(StreamObserver<CallAnswers> out) {
+            Set<String> methods = ConcurrentHashMap.newKeySet();
+            streams.add(methods);
+            return new StreamObserver<>() {
+                @Override
+                public void onNext(Calls message) {
+                    for (Calls.Call call : message.getCallsList()) {
+                        methods.add(call.getMethod());
+                        out.onNext(CallAnswers.newBuilder()
+                                .addAnswers(CallAnswers.Answer.newBuilder().setNumber(call.getNumber()))
+                                .build());
+                    }
+                }
+
+                @Override
+                public void onError(Throwable failure) {}
+
+                @Override
+                public void onCompleted() {}
+            };
+        }
     }
 
     /** The server of this test has no service for shared streams. */

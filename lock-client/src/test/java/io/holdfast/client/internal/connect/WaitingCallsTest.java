@@ -47,9 +47,9 @@ class WaitingCallsTest {
     }
 
     private void reachLimit() {
-        for (int i = 0; i < CallLimit.INITIAL; i++) {
+        for (int i = 0; i <= CallLimit.MIN; i++) {
             var unused = others.submit(() -> client.acquire(LockRequest.of("unanswered")));
         }
-        await().forever().until(() -> cluster.acquires.size() > CallLimit.INITIAL);
+        await().forever().until(() -> cluster.acquires.size() > CallLimit.MIN + 1);
     }
 }
