@@ -1,6 +1,7 @@
 // Waits for locks, with a limited number of connections.
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Waiting } from "./call-limit.js";
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
 import { abandonAtExit, forget } from "./exit.js";
 import { beginWait, endWait } from "./kept.js";
@@ -36,7 +37,6 @@ export const MAX_TTL_MS = 400 * 86_400_000;
 const OPTIONS = "ttlMs waitMs signal shared capacity permits value label progressWithinMs maxHoldMs".split(" ");
 const MAX_OPEN_WAITS = 32; // requests that a node keeps open until the grant; further waits poll
 const MAX_WAITS_PER_LOCK = 16; // in the queue of the cluster; further ones queue in this process
-const MAX_LOCAL_PAUSE_MS = 60_000; // in the queue of this process, because a timer cannot wait for ever
 
 /** @internal */
 export function checkOptions(options: LockOptions): LockOptions {
@@ -119,7 +119,7 @@ export class Acquire {
     try {
       await this.#awaitKept(beginWait(this.request));
       while (this.#leftMs && !this.#turn.signal.aborted) {
-        await pause(Math.min(this.#leftMs, MAX_LOCAL_PAUSE_MS), this.#turn.signal);
+        await pause(Math.min(this.#leftMs, timing.MAX_LOCAL_PAUSE_MS), this.#turn.signal);
       }
       for (;;) {
         const grant = await this.#step();
@@ -154,7 +154,7 @@ export class Acquire {
     let answer: Answer;
     this.waits.open += Number(isOpen);
     try {
-      answer = await this.#send(isOpen);
+      answer = await this.nodes.calls.run(this.#waiting(isOpen), (leftMs) => this.#send(isOpen, leftMs));
     } catch (error) {
       return this.#onError(error);
     } finally {
@@ -168,12 +168,21 @@ export class Acquire {
     return this.#onWaiting(waiting, isOpen);
   }
 
-  async #send(isOpen: boolean): Promise<Answer> {
+  #waiting(isOpen: boolean): Waiting {
+    return {
+      timeoutMs: this.nodes.settings.timeoutMs,
+      maxWaitMs: this.options.waitMs === 0 ? this.nodes.maxQueueMs : this.#leftMs,
+      isUrgent: isOpen && this.#isQueued, // an open request that renews a place in the cluster's queue passes new calls
+      signal: this.#cancelled.signal,
+    };
+  }
+
+  async #send(isOpen: boolean, timeoutMs: number): Promise<Answer> {
     const { nodes, request } = this;
     const { signal } = this.#cancelled;
     signal.throwIfAborted();
     if (!request.tag) {
-      const issuedAt = nodes.recentLeaseTime() ?? (await nodes.askLeaseTime(signal));
+      const issuedAt = nodes.recentLeaseTime() ?? (await nodes.leaseTime(timeoutMs, signal));
       this.#body.waitMs = this.#leftMs > timing.ENDLESS_WAIT_MS ? -1 : Math.ceil(this.#leftMs);
       request.tag = { id: newId(), issuedAt };
     }
@@ -182,7 +191,7 @@ export class Acquire {
     const blockMs = isOpen ? timing.openTime(request.ttlMs, firstWithinMs) : timing.NOT_OPEN_MS;
     const answerMs = timing.answerTime(request.ttlMs, nodes.settings.timeoutMs);
     const body = { ...this.#body, tag: request.tag, blockMs };
-    return nodes.call(`${request.path}/acquire`, body, { attemptMs: blockMs + answerMs, signal });
+    return nodes.call(`${request.path}/acquire`, body, { timeoutMs, attemptMs: blockMs + answerMs, signal });
   }
 
   #onError(error: unknown): Promise<void> {
@@ -191,7 +200,7 @@ export class Acquire {
     } else if (!(error instanceof Unavailable && this.#isQueued && this.#leftMs)) {
       throw error;
     }
-    return sleep(timing.PAUSE_AFTER_ERROR_MS);
+    return sleep(timing.withJitter(timing.PAUSE_AFTER_ERROR_MS));
   }
 
   /** After a slow answer, the same request renews the lease or reports its end. */

@@ -4,7 +4,7 @@ import { Acquire, MAX_TTL_MS, Waits, checkOptions, type LockOptions } from "./ac
 import { HoldfastError, InvalidArgument, NotAcquired, Unavailable, checkKeys, millis } from "./errors.js";
 import { Held } from "./held.js";
 import { Lease, Leases } from "./leases.js";
-import { Nodes, type Answer, type Body, type Settings, type Transport } from "./nodes.js";
+import { Nodes, callWithPermit, type Answer, type Body, type Settings, type Transport } from "./nodes.js";
 import { warn } from "./request.js";
 import { checkResult, checkWork } from "./work.js";
 
@@ -165,7 +165,7 @@ export class Client implements AsyncDisposable {
   }
 
   async #read(path: string, query: Record<string, string>, signal?: AbortSignal): Promise<Body> {
-    return (await this.#nodes.call(`${path}?${new URLSearchParams(query)}`, null, { signal })).body;
+    return (await callWithPermit(this.#nodes, `${path}?${new URLSearchParams(query)}`, null, { signal })).body;
   }
 
   #hold(names: readonly string[], options: LockOptions): Promise<Lease> {

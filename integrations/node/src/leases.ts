@@ -212,7 +212,8 @@ export class Lease {
     this.#end("it was released", false);
     const wasKnown = await this.#free();
     if (!wasHeld) throw this.ended.signal.reason;
-    if (!wasKnown) throw this.#error("another client has ended it");
+    // After the deadline, the lease can have expired while its release waited behind many others.
+    if (!wasKnown && this.remainingMs > 0) throw this.#error("another client has ended it");
   }
 
   /** A running block can still rely on the lock, so only its end releases it. */
@@ -300,7 +301,8 @@ class RenewalGroup {
     while (this.#members.size > 0) {
       const due = this.#due();
       if (due.length > 0) await this.#send(route, due);
-      if (due.length === 0 || this.#isFailing) await sleep(this.#tickMs, undefined, { ref: false });
+      const pauseMs = this.#isFailing ? timing.withJitter(this.#tickMs) : this.#tickMs;
+      if (due.length === 0 || this.#isFailing) await sleep(pauseMs, undefined, { ref: false });
     }
     this.#route = undefined;
     route.close();

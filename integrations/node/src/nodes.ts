@@ -6,12 +6,18 @@ import { hostname, uptime } from "node:os";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createSecureContext, type SecureContext } from "node:tls";
+import { CallLimit, type Waiting } from "./call-limit.js";
 import { Denied, HoldfastError, InvalidArgument, Unavailable, checkKeys, millis } from "./errors.js";
 import * as timing from "./timing.js";
+import { TlsAgent, type TlsRequestOptions } from "./tls-agent.js";
 
 /** A setting that is not given comes from its variable, such as `HOLDFAST_ACCESS_TOKEN` or `HOLDFAST_TLS_CA`. */
 export interface Settings {
-  /** How long a call looks for a working node. The default is 10 s. */
+  /**
+   * How long a call looks for a working node. By default, that is 10 s, and a call waits behind other calls of this
+   * client as long as they are answered. A given timeout limits that time too, unless the call may wait longer for a
+   * lock.
+   */
   timeoutMs?: number;
   accessToken?: string;
   /** Is read for each request, so that a token can be replaced while the program runs. */
@@ -78,12 +84,16 @@ export interface Limits {
 /** @internal How a client reaches its cluster: over HTTP, or in memory. */
 export interface Transport {
   readonly settings: { timeoutMs: number };
+  /** How long a call can wait behind others that are being answered, if that is longer than the timeout. */
+  readonly maxQueueMs: number;
+  /** All requests but renewals need a permit of this limit. */
+  readonly calls: CallLimit;
   readonly clusterId: string;
   readonly route: Pick<Route, "close">;
   newRoute(): Transport["route"];
   call(path: string, body: object | null, limits?: Limits, route?: Transport["route"]): Promise<Answer>;
   recentLeaseTime(): string | undefined;
-  askLeaseTime(signal: AbortSignal): Promise<string>;
+  leaseTime(timeoutMs: number, signal: AbortSignal): Promise<string>;
   awaitEvent(name: string, afterIndex: string, signal: AbortSignal): Promise<void>;
 }
 
@@ -92,6 +102,16 @@ export function readClocks(): Answer["sent"] {
   return { monotonic: performance.now(), wall: Date.now(), uptime: uptime() * 1000 };
 }
 
+/** @internal Sends a request as soon as the limit of open calls allows it. */
+export function callWithPermit(nodes: Transport, path: string, body: object | null, waiting: Partial<Waiting>) {
+  const { timeoutMs = nodes.settings.timeoutMs, signal } = waiting;
+  return nodes.calls.run({ ...waiting, timeoutMs, maxWaitMs: nodes.maxQueueMs }, (leftMs) =>
+    nodes.call(path, body, { timeoutMs: leftMs, attemptMs: timing.attemptTime(timeoutMs), signal }),
+  );
+}
+
+/** @internal At the same time in one client; each has a connection. */
+export const MAX_CALLS = 64;
 const LAST_OPINION_MS = 500; // for the id of a node, after most addresses have agreed
 const LEASE_TIME_MAX_AGE_MS = 10_000;
 const MAX_EVENT_WAIT_MS = 5000;
@@ -155,8 +175,8 @@ export class Route {
     secureContext: SecureContext,
     public node: number,
   ) {
-    const pool = { keepAlive: true, maxFreeSockets: 8 };
-    this.agents = { "http:": new http.Agent(pool), "https:": new https.Agent({ ...pool, secureContext }) };
+    const pool = { keepAlive: true, maxFreeSockets: MAX_CALLS };
+    this.agents = { "http:": new http.Agent(pool), "https:": new TlsAgent({ ...pool, secureContext }) };
   }
 
   close(): void {
@@ -171,7 +191,11 @@ export class Nodes implements Transport {
   readonly tls: { ca?: string; cert?: string; key?: string };
   /** For all requests but renewals. */
   readonly route: Route;
+  readonly maxQueueMs: number;
+  readonly calls = new CallLimit(MAX_CALLS);
   clusterId = "";
+  /** One caller at a time asks for the lease time, and the others use its result. */
+  readonly #discovery = new CallLimit(1);
   readonly #secureContext: SecureContext;
   readonly #clusterOf = new Map<number, string>();
   #comparison?: Promise<void>;
@@ -179,7 +203,7 @@ export class Nodes implements Transport {
 
   constructor(endpoints: readonly string[], given: Settings) {
     this.settings = {
-      timeoutMs: millis("timeoutMs", given.timeoutMs ?? 10_000, 100, 86_400_000),
+      timeoutMs: millis("timeoutMs", given.timeoutMs ?? timing.DEFAULT_TIMEOUT_MS, 100, 86_400_000),
       accessToken: given.accessToken ?? variable("ACCESS_TOKEN"),
       accessTokenFile: given.accessTokenFile ?? (given.accessToken ? "" : variable("ACCESS_TOKEN_FILE")),
       tlsCa: given.tlsCa ?? variable("TLS_CA"),
@@ -187,6 +211,7 @@ export class Nodes implements Transport {
       tlsKey: given.tlsKey ?? variable("TLS_KEY"),
     };
     checkKeys("setting", given, Object.keys(this.settings));
+    this.maxQueueMs = given.timeoutMs === undefined ? Infinity : 0;
     const files = [this.settings.tlsCa, this.settings.tlsCertificate, this.settings.tlsKey];
     const [ca, cert, key] = files.map((file) => (file && file !== "system" ? read(file) : undefined));
     this.urls = parseEndpoints(endpoints, files.some(Boolean));
@@ -223,11 +248,13 @@ export class Nodes implements Transport {
         problems.set(this.urls[node]!.origin, error.message);
       }
       route.node = (node + 1) % this.urls.length;
-      if (performance.now() + pauseMs >= end) {
-        const details = [...problems].map((it) => it.join(": ")).join("; ");
+      const details = [...problems].map((it) => it.join(": ")).join("; ");
+      if (route === this.route) this.calls.failure = this.#discovery.failure = details;
+      const delayMs = timing.withJitter(pauseMs);
+      if (performance.now() + delayMs >= end) {
         throw new Unavailable(`no node answers (${details})`, "UNAVAILABLE", mayHaveHappened);
       }
-      await sleep(pauseMs);
+      await sleep(delayMs);
     }
   }
 
@@ -245,6 +272,10 @@ export class Nodes implements Transport {
       throw new Retry(`it belongs to the cluster ${clusterId}, not to ${this.clusterId}`, false);
     }
     if (body.header) this.#leaseTime = { value: body.header.leaseTime ?? "0", seenAt: sent.monotonic };
+    if (route === this.route) {
+      this.calls.answeredAt = performance.now();
+      this.calls.failure = this.#discovery.failure = "";
+    }
     return { body, sent, clusterId };
   }
 
@@ -290,11 +321,19 @@ export class Nodes implements Transport {
     return known && performance.now() - known.seenAt <= LEASE_TIME_MAX_AGE_MS ? known.value : undefined;
   }
 
-  async askLeaseTime(signal: AbortSignal): Promise<string> {
-    const status = (await this.call("node", null, { signal })).body;
+  /** Returns a recent lease time. If none is known, one caller asks a node, and the others wait for it. */
+  async leaseTime(timeoutMs: number, signal: AbortSignal): Promise<string> {
+    const ask = async (leftMs: number) => this.recentLeaseTime() ?? this.#askLeaseTime(leftMs, signal);
+    return this.recentLeaseTime() ?? this.#discovery.run({ timeoutMs, signal }, ask);
+  }
+
+  async #askLeaseTime(timeoutMs: number, signal: AbortSignal): Promise<string> {
+    const limits = { timeoutMs, attemptMs: timing.attemptTime(this.settings.timeoutMs), signal };
+    const { body: status, sent } = await this.call("node", null, limits);
     // With the time of a node that has not caught up, the leader would refuse the request as too old.
-    const ofLeader = status.serving === false ? (await this.call("members", null, { signal })).body.header : undefined;
-    return (ofLeader ?? status).leaseTime ?? "0";
+    const ofLeader = status.serving === false ? (await this.call("members", null, limits)).body.header : undefined;
+    this.#leaseTime = { value: (ofLeader ?? status).leaseTime ?? "0", seenAt: sent.monotonic };
+    return this.#leaseTime.value;
   }
 
   /** Returns when a lock has changed, and otherwise after a few seconds. */
@@ -309,7 +348,7 @@ export class Nodes implements Transport {
     });
     clearTimeout(timer);
     request.destroy();
-    if (!hasChanged && !signal.aborted) await sleep(500); // without a stream, the caller polls
+    if (!hasChanged && !signal.aborted) await sleep(timing.withJitter(500)); // without a stream, the caller polls
   }
 
   headers(): http.OutgoingHttpHeaders {
@@ -334,7 +373,14 @@ export class Nodes implements Transport {
   #request(route: Route, node: number, method: string, path: string, signal?: AbortSignal): http.ClientRequest {
     const { protocol } = this.urls[node]!;
     const options = { method, agent: route.agents[protocol], headers: this.headers(), signal };
-    return (protocol === "https:" ? https : http).request(this.apiOf(node) + path, options);
+    if (protocol === "http:") return http.request(this.apiOf(node) + path, options);
+    // A request that has no connection yet emits no event when it is destroyed, so its agent must be told.
+    const abandoned = new AbortController();
+    const withSignal: TlsRequestOptions = { ...options, abandoned: abandoned.signal };
+    const request = https.request(this.apiOf(node) + path, withSignal);
+    const destroy = request.destroy.bind(request);
+    request.destroy = (error) => (destroy(error), abandoned.abort(), request);
+    return request;
   }
 
   #exchange(route: Route, node: number, path: string, data: object | null, ms: number, signal?: AbortSignal) {
@@ -344,7 +390,7 @@ export class Nodes implements Transport {
       // A blocked event loop counts as one tick however long it lasts, so the timeout measures the node.
       let ticks = TICKS_PER_TIMEOUT;
       const timer = setInterval(() => --ticks || request.destroy(new Error("timed out")), ms / TICKS_PER_TIMEOUT);
-      request.on("close", () => clearInterval(timer)).on("error", (error) => reject(explain(error)));
+      request.on("close", () => clearInterval(timer)).on("error", (error) => reject(explain(error, !!request.socket)));
       request.on("response", (response) => {
         const status = response.statusCode ?? 0;
         json(response).then(
@@ -357,12 +403,12 @@ export class Nodes implements Transport {
   }
 }
 
-function explain({ code = "", message }: NodeJS.ErrnoException): Retry {
+function explain({ code = "", message }: NodeJS.ErrnoException, hadConnection: boolean): Retry {
   if (code === "HPE_INVALID_CONSTANT") {
     return new Retry("this port does not speak HTTP/1; use the HTTP port of the node, such as 7431", true);
   }
   if (/^(?!ERR_SSL).*CERT|^UNABLE_TO_VERIFY/.test(code)) {
     return new Retry(`its certificate is not trusted: ${message}; check tlsCa and the host name`, false);
   }
-  return new Retry(message || code, !NOT_SENT.includes(code));
+  return new Retry(message || code, hadConnection && !NOT_SENT.includes(code));
 }

@@ -1,6 +1,6 @@
 // The request for one lock or several, and how to end it.
 import { randomBytes } from "node:crypto";
-import type { Body, Transport } from "./nodes.js";
+import { callWithPermit, type Body, type Transport } from "./nodes.js";
 import * as timing from "./timing.js";
 
 export const newId = (): string => randomBytes(16).toString("base64");
@@ -41,7 +41,8 @@ export class Request {
 async function tryCall(nodes: Transport, verb: string, request: Request, fields: object): Promise<Body> {
   const timeoutMs = timing.releaseTime(request.ttlMs, nodes.settings.timeoutMs);
   try {
-    return (await nodes.call(`${request.path}/${verb}`, { ...request.subject, ...fields }, { timeoutMs })).body;
+    const body = { ...request.subject, ...fields };
+    return (await callWithPermit(nodes, `${request.path}/${verb}`, body, { timeoutMs, isUrgent: true })).body;
   } catch (error) {
     warn(`${request.title} can stay taken until its lease expires: ${(error as Error).message}`);
     return {};

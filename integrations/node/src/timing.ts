@@ -1,5 +1,8 @@
 // The time limits of requests and leases, in ms. `_timing.py` of the client for Python has the same rules.
 
+export const DEFAULT_TIMEOUT_MS = 10_000;
+export const MAX_HANDSHAKE_MS = 60_000; // a TLS handshake can wait at a node behind those of many other clients
+export const MAX_LOCAL_PAUSE_MS = 60_000; // in a queue of this process, because a timer cannot wait for ever
 export const MAX_ATTEMPT_MS = 3000; // for one node, so that a frozen one leaves time for the others
 export const FIRST_RETRY_PAUSE_MS = 10; // doubles after each node that fails
 export const MAX_RETRY_PAUSE_MS = 200;
@@ -14,6 +17,11 @@ const AFTER_END_OF_WAIT_MS = 50;
 const MIN_RELEASE_MS = 1000;
 const CLOCK_RATE = 0.99; // the clock of the cluster can run 1 % faster than this one
 const MAX_MARGIN_MS = 100;
+
+/** A random pause of about this length, so that callers that have failed together do not retry together. */
+export function withJitter(pauseMs: number): number {
+  return pauseMs * (0.5 + Math.random());
+}
 
 /** How long a call waits for one node, so that it can try at least three. */
 export function attemptTime(timeoutMs: number): number {

@@ -96,6 +96,10 @@ async function run(verb: string, name: string, words: string[]): Promise<unknown
     case "crowd":
       for (let i = 0; i < Number(first); i++) void locks.lock(`${name}/${i}`, { ttlMs: 60_000 });
       return;
+    case "burst": {
+      const tokens = Array.from({ length: Number(first) }, (_, i) => locks.lease(`${name}/${i}`, { ttlMs: 600_000 }));
+      return (await Promise.all(tokens)).filter(Boolean).length;
+    }
     case "begin":
       return new Promise<void>((begun) => {
         const block = locks.withLock(name, { ttlMs: 600_000 }, (own) => {

@@ -1,15 +1,17 @@
 // Tests with fake nodes, for faults that real nodes do not show on demand.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage } from "node:http";
-import type { AddressInfo } from "node:net";
+import { createServer as createTlsServer } from "node:https";
+import { createServer as createTcpServer, type AddressInfo, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { connect, Denied, type LockOptions, type Settings } from "holdfast";
+import { connect, Denied, Unavailable, type LockOptions, type Settings } from "holdfast";
+import { until } from "./support.js";
 
 const GRANT = { header: {}, granted: { token: "7" }, current: {} };
 
@@ -170,6 +172,59 @@ test("a client loses its locks and continues when all addresses lead to a restor
   assert.ok((await locks.lock("b", { ttlMs: 600_000 })).isHeld);
   assert.throws(() => before.check(), /cluster was replaced/);
   assert.equal(refusals, 1);
+});
+
+test("the next attempt continues a handshake that waits at the node", async (context) => {
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-"));
+  context.after(() => rmSync(folder, { recursive: true }));
+  const [tlsCa, key] = [join(folder, "node.pem"), join(folder, "node.key")];
+  const options = "req -x509 -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=IP:127.0.0.1";
+  execFileSync("openssl", [...options.split(" "), "-out", tlsCa, "-keyout", key], { stdio: "ignore" });
+  const secure = createTlsServer({ cert: readFileSync(tlsCa), key: readFileSync(key) }, (_, response) =>
+    response.end(JSON.stringify(GRANT)),
+  );
+  const waiting: Socket[] = [];
+  const server = createTcpServer({ pauseOnConnect: true }, (socket) => waiting.push(socket));
+  context.after(() => waiting.forEach((it) => it.destroy()));
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  await using locks = connect(`127.0.0.1:${(server.address() as AddressInfo).port}`, { tlsCa, timeoutMs: 1500 });
+
+  await assert.rejects(locks.check("a", 7n), Unavailable);
+  assert.equal(waiting.length, 1);
+
+  secure.emit("connection", waiting[0]);
+  assert.ok(await locks.check("a", 7n));
+});
+
+/** A node that answers a request when the test calls its entry of `open`. It records the paths of all requests. */
+async function slowNode() {
+  const [open, paths]: [(() => void)[], string[]] = [[], []];
+  const server = createServer((request, response) => {
+    paths.push(request.url!);
+    const answer = () => response.end(JSON.stringify(GRANT));
+    if (request.url!.includes("check")) open.push(answer);
+    else answer();
+  });
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  return { open, paths, address: `127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+test("callers wait beyond the default timeout while calls are answered, and a release passes them", async (context) => {
+  const { open, paths, address } = await slowNode();
+  await using locks = connect(address);
+  const held = await locks.lock("a", { ttlMs: 600_000 });
+  const checks = Array.from({ length: 70 }, (_, i) => locks.check(`lock-${i}`, 7n));
+  await until(() => open.length >= 64);
+  const [released, sent] = [held.release(), paths.length];
+
+  const realNow = performance.now.bind(performance);
+  context.mock.method(performance, "now", () => realNow() + 30_000);
+  open.shift()!();
+  await released;
+
+  assert.equal(paths[sent], "/v1/lock/release");
+  await until(() => (open.splice(0).forEach((answer) => answer()), paths.length >= sent + 7));
+  assert.ok((await Promise.all(checks)).every(Boolean));
 });
 
 test("a step of the wall clock ends no lock", async (context) => {

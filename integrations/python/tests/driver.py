@@ -119,6 +119,16 @@ class Threads:
         for i in range(int(count)):
             threading.Thread(target=self.locks.lock, args=(f"{prefix}/{i}",), kwargs={"ttl": 60}, daemon=True).start()
 
+    def burst(self, prefix, count):
+        barrier = threading.Barrier(int(count))
+
+        def take(i):
+            barrier.wait()
+            return self.locks.lease(f"{prefix}/{i}", ttl=600)
+
+        with ThreadPoolExecutor(int(count)) as threads:
+            return sum(map(bool, threads.map(take, range(int(count)))))
+
     def begin(self, name):
         keep(self.locks.lock(name, ttl=600).__enter__())
 
@@ -203,6 +213,12 @@ class Tasks(Threads):
                 await asyncio.sleep(0.1)
 
         self.run(start())
+
+    def burst(self, prefix, count):
+        async def take_all():
+            return await asyncio.gather(*(self.locks.lease(f"{prefix}/{i}", ttl=600) for i in range(int(count))))
+
+        return sum(map(bool, self.run(take_all())))
 
     def begin(self, name):
         self.lock(name, "ttl=600")

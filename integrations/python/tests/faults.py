@@ -1,27 +1,40 @@
 """Tests with fake nodes, for faults that real nodes do not show on demand."""
 
+import asyncio
 import json
 import os
+import ssl
 import subprocess
 import sys
 import tempfile
 import threading
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest.mock import patch
 
 import holdfast
+import holdfast.aio
 from holdfast._acquire import Acquire
+from holdfast._call_limit import CallLimit
 
 GRANT = 200, {"header": {}, "granted": {"token": "7"}}
 
 
 class Faults(unittest.TestCase):
-    def node(self, answer):
+    def node(self, answer, accept=lambda connection: connection):
         requests = self.requests = []
 
         class Handler(BaseHTTPRequestHandler):
+            def setup(self):
+                self.request = accept(self.request)
+                super().setup()
+
+            def finish(self):
+                super().finish()
+                self.request.close()
+
             def do_POST(self):
                 requests.append((self.path, self.headers, self.rfile.read(int(self.headers.get("Content-Length", 0)))))
                 status, body = answer(self.path)
@@ -102,6 +115,79 @@ class Faults(unittest.TestCase):
             with locks.lock("b", ttl=600) as after:
                 self.assertTrue(after.is_held)
             self.assertRaisesRegex(holdfast.LockLost, "cluster was replaced", before.check)
+
+    def test_the_next_attempt_continues_a_handshake_that_waits_at_the_node(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        pem, key = f"{folder.name}/node.pem", f"{folder.name}/node.key"
+        command = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=IP:127.0.0.1"
+        subprocess.run([*command.split(), "-out", pem, "-keyout", key], check=True, capture_output=True)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(pem, key)
+        its_turn, handshakes = threading.Event(), []
+
+        def accept(connection):
+            handshakes.append(connection)
+            its_turn.wait()
+            return context.wrap_socket(connection, server_side=True)
+
+        node = self.node(lambda _: GRANT, accept)
+        self.addCleanup(its_turn.set)
+        locks = holdfast.connect(node, tls_ca=pem, timeout=0.3)
+        for _ in range(2):
+            self.assertRaises(holdfast.Unavailable, locks.get, "a")
+        self.assertLessEqual(len(handshakes), 1)
+
+        its_turn.set()
+        locks._process().timeout = 60
+        self.assertIsNone(locks.get("a"))
+        self.assertEqual(len(handshakes), 1)
+
+    def test_callers_wait_beyond_their_timeout_while_calls_are_answered_and_a_release_passes_them(self):
+        limit, order, clock = CallLimit(1), [], [0.0]
+
+        def call(name, max_wait, is_urgent=False):
+            with limit.permit(0, 0.01, max_wait, is_urgent):
+                order.append(name)
+
+        with patch("holdfast._call_limit.now", lambda: clock[0]), ThreadPoolExecutor(4) as threads:
+            with limit.permit(0, 60):
+                calls = []
+                for arguments in ("first", 600), ("second", 600), ("limited", 1), ("release", 600, True):
+                    calls.append(threads.submit(call, *arguments))
+                    while len(limit._urgent) + len(limit._others) < len(calls):
+                        time.sleep(0.001)
+                limit.answered_at = clock[0] = 30
+                self.assertRegex(str(calls[2].exception()), "too many requests")
+            self.assertEqual([it.exception() for it in calls[:2]], [None, None])
+            with limit.permit(30, 60):
+                clock[0] = 31
+                self.assertRaisesRegex(holdfast.Unavailable, "no node answers", call, "late", 600)
+        self.assertEqual(order, ["release", "first", "second"])
+
+    def test_a_release_of_a_task_passes_the_calls_that_wait_for_a_thread(self):
+        order, resumed = [], threading.Event()
+
+        async def run():
+            threads = holdfast.aio._Threads(1)
+            calls = [threads.run(resumed.wait), threads.run(lambda: order.append("acquire"))]
+            calls.append(threads.run(lambda: order.append("release"), is_urgent=True))
+            resumed.set()
+            await asyncio.gather(*calls)
+
+        asyncio.run(run())
+        self.assertEqual(order, ["release", "acquire"])
+
+    def test_a_lease_that_expires_before_its_release_arrives_was_not_lost(self):
+        def answer(path):
+            if "release" in path:
+                held._lease.deadline = 0
+                return 200, {"header": {}, "notHeld": {}}
+            return GRANT
+
+        with holdfast.connect(self.node(answer), timeout=60) as locks:
+            held = locks.lock("a", ttl=600)
+            held.release()
 
     def test_a_step_of_the_wall_clock_ends_no_lock(self):
         with holdfast.connect(self.node(lambda _: GRANT), timeout=60) as locks:

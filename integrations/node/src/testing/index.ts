@@ -1,10 +1,11 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 // A cluster in memory, for the unit tests of an application.
 import { MAX_TTL_MS } from "../acquire.js";
+import { CallLimit } from "../call-limit.js";
 import { Client } from "../client.js";
 import { millis } from "../errors.js";
 import { Leases, type Lease } from "../leases.js";
-import { readClocks, type Answer, type Body, type Limits, type Transport } from "../nodes.js";
+import { MAX_CALLS, readClocks, type Answer, type Body, type Limits, type Transport } from "../nodes.js";
 import { LockTable, type Fields } from "./table.js";
 
 const MAX_EVENT_WAIT_MS = 5000;
@@ -52,6 +53,8 @@ export class InMemoryCluster {
 
 class MemoryTransport implements Transport {
   readonly settings = { timeoutMs: 10_000 };
+  readonly maxQueueMs = Infinity;
+  readonly calls = new CallLimit(MAX_CALLS);
   readonly clusterId = "in-memory";
   readonly route = { close() {} };
 
@@ -65,7 +68,7 @@ class MemoryTransport implements Transport {
     return "0";
   }
 
-  async askLeaseTime(): Promise<string> {
+  async leaseTime(): Promise<string> {
     return "0";
   }
 

@@ -15,7 +15,8 @@ from typing import TypedDict, Union
 from . import _timing as timing
 from ._errors import HoldfastError, InvalidArgument, LockLost, NotAcquired, Unavailable
 from ._leases import Lease, Leases, Request, Signal, new_id
-from ._nodes import Answer, Json, Nodes, now
+from ._nodes import Answer, Json, Nodes
+from ._timing import now
 from ._workers import log, remaining_work
 
 Seconds = Union[float, timedelta]
@@ -23,7 +24,6 @@ Seconds = Union[float, timedelta]
 MAX_OPEN_WAITS = 32  # requests that a node keeps open until the grant; further waits poll
 _MAX_WAITS_PER_LOCK = 16  # in the queue of the cluster; further ones queue in this process
 _MAX_TTL_SECONDS = 400 * 86_400
-_MAX_LOCAL_PAUSE = 60  # in the queue of this process, because a timer cannot wait for ever
 _COMMIT_PAUSE = 0.005
 
 
@@ -68,7 +68,7 @@ def name_list(names: Iterable[str]) -> list[str]:
 class Process(Leases):
     """The leases and the waits of one client in one process."""
 
-    def __init__(self, client: object, nodes: Nodes, timeout: float) -> None:
+    def __init__(self, client: object, nodes: Nodes, timeout: float | None) -> None:
         super().__init__(client, nodes, timeout)
         self.is_closed = False
         self.queues: dict[str, list[Acquire]] = {}
@@ -210,7 +210,7 @@ class Acquire:
         """Returns the longest pause before the next step, and the signal that ends it early."""
         if self._turn.is_set():
             return self._cancelled, self._pause
-        return self._turn, self._pause if self._kept else min(self._left(), _MAX_LOCAL_PAUSE)
+        return self._turn, self._pause if self._kept else min(self._left(), timing.MAX_LOCAL_PAUSE)
 
     def _awaits_commit(self) -> bool:
         """The program has released a kept lock, so a call with a limit is not refused for it, and its wait is later."""
@@ -233,15 +233,20 @@ class Acquire:
             return
         if self._left() and not self._turn.is_set():
             return
-        is_open = self._left() > 0 and self._process.open_waits.acquire(blocking=False)
+        process = self._process
+        is_open = self._left() > 0 and process.open_waits.acquire(blocking=False)
+        max_wait = self._end - started if self._max_wait else process.max_queue_time
         try:
-            answer = self._send(is_open, max(started + self._process.timeout - now(), timing.MIN_ATTEMPT))
+            # An open request that renews a place in the cluster's queue passes new calls.
+            with process.route.calls.permit(started, process.timeout, max_wait, is_open and self._is_queued) as left:
+                self._check_wanted()
+                answer = self._send(is_open, max(left, timing.MIN_ATTEMPT))
         except HoldfastError as e:
             self._on_error(e)
             return
         finally:
             if is_open:
-                self._process.open_waits.release()
+                process.open_waits.release()
         body = answer.body
         self._is_queued = "waiting" in body or "granted" in body
         if "granted" in body:
@@ -260,7 +265,7 @@ class Acquire:
         process, request = self._process, self.request
         nodes, route = process.nodes, process.route
         if not request.tag:
-            lease_time = nodes.recent_lease_time() or nodes.ask_lease_time(route, timeout, self._is_over)
+            lease_time = nodes.lease_time(route, timeout, self._is_over)
             self._body["waitMs"] = -1 if self._left() > timing.ENDLESS_WAIT else math.ceil(self._left() * 1000)
             request.tag = {"id": new_id(), "issuedAt": lease_time}
         # The first answer comes before the end of the wait, because only that one names the holder.
@@ -277,7 +282,7 @@ class Acquire:
             self.request.tag = None  # it has no hold and no place, or it would have been recognized
         elif not (isinstance(error, Unavailable) and self._is_queued and self._left()):
             raise error
-        self._pause = timing.PAUSE_AFTER_ERROR
+        self._pause = timing.with_jitter(timing.PAUSE_AFTER_ERROR)
 
     def _on_granted(self, answer: Answer) -> None:
         if now() - answer.sent >= self.request.ttl / 2:

@@ -43,7 +43,7 @@ class LockInfo(NamedTuple):
 
 
 class Settings(TypedDict, total=False):
-    timeout: Seconds
+    timeout: Seconds | None
     access_token: str | None
     access_token_file: str | os.PathLike[str] | None
     tls_ca: str | os.PathLike[str] | None
@@ -54,7 +54,7 @@ class Settings(TypedDict, total=False):
 
 def connect(
     *endpoints: str,
-    timeout: Seconds = 10,
+    timeout: Seconds | None = None,
     access_token: str | None = None,
     access_token_file: str | os.PathLike[str] | None = None,
     tls_ca: str | os.PathLike[str] | None = None,
@@ -64,22 +64,25 @@ def connect(
 ) -> Client:
     """Creates a client for the HTTP ports of all nodes. It contacts none yet. Use one client for the whole program.
 
-    `timeout` is how long a call looks for a working node, in seconds. Settings that are not given come from the
-    variables HOLDFAST_HTTP_ENDPOINTS or HOLDFAST_ENDPOINTS, HOLDFAST_ACCESS_TOKEN, HOLDFAST_TLS_CA and so on.
-    `ssl_context` replaces the three TLS files.
+    `timeout` is how long a call looks for a working node, in seconds. By default, that is 10 s, and a call waits behind
+    other calls of this client as long as they are answered. A given timeout limits that time too, unless the call may
+    wait longer for a lock.
+
+    Other settings that are not given come from the variables HOLDFAST_HTTP_ENDPOINTS or HOLDFAST_ENDPOINTS,
+    HOLDFAST_ACCESS_TOKEN, HOLDFAST_TLS_CA and so on. `ssl_context` replaces the three TLS files.
     """
     files = setting(tls_ca, "TLS_CA"), setting(tls_certificate, "TLS_CERTIFICATE"), setting(tls_key, "TLS_KEY")
     urls = parse_endpoints(endpoints, any(files) or ssl_context is not None)
     tls = ssl_context or (tls_context(*files) if any(it.scheme == "https" for it in urls) else None)
     token_file = "" if access_token and not access_token_file else setting(access_token_file, "ACCESS_TOKEN_FILE")
     nodes = Nodes(urls, tls, setting(access_token, "ACCESS_TOKEN"), token_file)
-    return Client(nodes, seconds("timeout", timeout, 0.1, 86_400))
+    return Client(nodes, None if timeout is None else seconds("timeout", timeout, 0.1, 86_400))
 
 
 class Client:
     """Takes locks, for any number of threads. After a fork, the child can use it too, but holds none of its locks."""
 
-    def __init__(self, nodes: Nodes, timeout: float) -> None:
+    def __init__(self, nodes: Nodes, timeout: float | None) -> None:
         self._nodes, self._timeout = nodes, timeout
         self._processes: dict[int, Process] = {}
         _clients.add(self)
@@ -180,7 +183,8 @@ class Client:
         return "current" in self._read("lock/check", name=name, token=token)
 
     def _read(self, path: str, **query: object) -> Json:
-        return self._nodes.call(self._process().route, f"{path}?{urlencode(query)}", None, self._timeout).body
+        process = self._process()
+        return process.call(f"{path}?{urlencode(query)}", None, process.timeout)
 
     def close(self) -> None:
         """Ends all waits, reports all locks as lost, and releases them.

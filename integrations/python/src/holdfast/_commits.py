@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple
 
-from ._nodes import now
+from ._timing import now
 from ._workers import log
 
 if TYPE_CHECKING:

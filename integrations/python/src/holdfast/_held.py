@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from ._errors import LockLost, UsageError
 from ._leases import Lease, Notice
-from ._nodes import now
+from ._timing import now
 
 
 class HeldState:

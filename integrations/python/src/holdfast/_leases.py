@@ -15,7 +15,8 @@ from typing import NamedTuple
 from . import _timing as timing
 from ._commits import FencedWrite, KeptLocks
 from ._errors import HoldfastError, LockLost, Unavailable, UsageError
-from ._nodes import Answer, Json, Nodes, Route, now
+from ._nodes import Answer, Json, Nodes, Route
+from ._timing import now
 from ._workers import Worker, has_ended, has_returned, log
 
 _MAX_RENEWALS = 500  # in one request, so that long names fit
@@ -183,7 +184,8 @@ class Lease:
             self.leases.open.discard(self)
             if not was_held:
                 raise self.error()
-            if not was_known:
+            # After the deadline, the lease can have expired while its release waited behind many others.
+            if not was_known and now() < self.deadline:
                 raise LockLost(f"{self.request.title} is no longer held: another client has ended it", "LOST")
 
         return finish
@@ -201,9 +203,11 @@ class Lease:
 class Leases:
     """The leases of one client in one process."""
 
-    def __init__(self, client: object, nodes: Nodes, timeout: float) -> None:
+    def __init__(self, client: object, nodes: Nodes, timeout: float | None) -> None:
         self._client = client  # stays alive while it has locks
-        self.nodes, self.timeout, self.route = nodes, timeout, Route()
+        self.nodes, self.timeout, self.route = nodes, timeout or timing.DEFAULT_TIMEOUT, Route()
+        self.max_queue_time = 0 if timeout else math.inf
+        """How long a call can wait behind others that are being answered, if that is longer than the timeout."""
         self.lock = threading.RLock()
         """Guards short steps only. Under gevent it can be a native lock, so its holder must never wait."""
         self.open: set[Lease] = set()
@@ -225,6 +229,11 @@ class Leases:
         if is_new:
             lease.group.start()
 
+    def call(self, path: str, body: Json | None, timeout: float, is_urgent: bool = False) -> Json:
+        """Sends a request as soon as the limit of open calls allows it."""
+        with self.route.calls.permit(now(), timeout, self.max_queue_time, is_urgent) as left:
+            return self.nodes.call(self.route, path, body, left, timing.attempt_time(timeout)).body
+
     def release(self, request: Request, token: int) -> bool:
         """Returns false if the cluster says that the lock was no longer held."""
         tag = {"id": new_id(), "issuedAt": self.nodes.recent_lease_time() or "0"}
@@ -240,7 +249,7 @@ class Leases:
         """Sends a request that ends a hold or a wait. If it fails, the lease ends it a little later."""
         timeout = timing.release_time(request.ttl, self.timeout)
         try:
-            return self.nodes.call(self.route, f"{request.path}/{verb}", {**request.subject, **fields}, timeout).body
+            return self.call(f"{request.path}/{verb}", {**request.subject, **fields}, timeout, is_urgent=True)
         except HoldfastError as e:
             log.warning("%s can stay taken until its lease expires: %s", request.title, e)
             return {}
@@ -313,7 +322,7 @@ class RenewalGroup:
             if not self._is_failing:
                 log.warning("Cannot renew %d locks, such as %s: %s", len(due), due[0].request.title, e)
             self._is_failing = True
-            time.sleep(min(self._tick, timing.MAX_RETRY_PAUSE))
+            time.sleep(timing.with_jitter(min(self._tick, timing.MAX_RETRY_PAUSE)))
         except HoldfastError as e:
             self._find_refused(due, e)
         else:

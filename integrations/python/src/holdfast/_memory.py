@@ -9,7 +9,8 @@ from dataclasses import dataclass
 from urllib.parse import parse_qsl, urlsplit
 
 from ._errors import InvalidArgument
-from ._nodes import Json, Nodes, Route, now
+from ._nodes import Json, Nodes, Route
+from ._timing import now
 
 _MAX_NAME_BYTES = 512
 _TICK = 0.02  # how often a waiting request looks for expired leases

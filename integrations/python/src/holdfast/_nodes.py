@@ -9,16 +9,17 @@ import os
 import re
 import socket
 import ssl
-import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import SplitResult, urlencode, urlsplit
 
 from . import _timing as timing
+from ._call_limit import CallLimit
 from ._errors import Denied, HoldfastError, InvalidArgument, Unavailable
+from ._timing import now
 
 Json = dict[str, Any]
 
@@ -26,18 +27,10 @@ _LAST_OPINION_SECONDS = 0.5  # for the id of a node, after most addresses have a
 _LEASE_TIME_MAX_AGE = 10
 _MAX_EVENT_WAIT = 5
 _HTTP_PORT_OFFSET = 30
-_MAX_IDLE_CONNECTIONS = 8
+_MAX_CALLS = 64  # at the same time on one route; each has a connection
 _ERRORS = {400: InvalidArgument, 401: Denied, 403: Denied}
 _TEMPORARY = ("", "FEATURE_LEVEL_TOO_LOW", "OVERLOADED", "REQUEST_TOO_SLOW")  # an error of a proxy has no reason
-_NOT_SENT = (ConnectionRefusedError, socket.gaierror, ssl.SSLCertVerificationError)
 _NO_ANSWER = (OSError, http.client.HTTPException, ValueError)
-
-
-def now() -> float:
-    """Reads a monotonic clock that also runs while the machine is suspended."""
-    if sys.platform == "win32":
-        return time.monotonic()
-    return time.clock_gettime(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
 
 
 class Answer(NamedTuple):
@@ -85,12 +78,32 @@ def parse_endpoints(given: tuple[str, ...], has_tls: bool) -> list[SplitResult]:
     return urls
 
 
+class _TlsConnection(http.client.HTTPSConnection):
+    """A connection whose `connect` continues the handshake if it is called again after a timeout."""
+
+    def __init__(self, address: str, timeout: float, context: ssl.SSLContext) -> None:
+        super().__init__(address, timeout=timeout, context=context)
+        self.created, self._tls = now(), context
+
+    def connect(self) -> None:
+        if not self.sock:
+            http.client.HTTPConnection.connect(self)
+            self.sock = self._tls.wrap_socket(self.sock, server_hostname=self.host, do_handshake_on_connect=False)
+        self.sock.settimeout(self.timeout)
+        self.sock.do_handshake()
+
+
 class Route:
     """The preferred node and the open connections for one kind of requests, in the process that has created it."""
 
     def __init__(self, node: int = 0) -> None:
         self.node = node
         self.idle: dict[int, list[http.client.HTTPConnection]] = {}
+        self.opening: dict[int, list[_TlsConnection]] = {}
+        """By node, the connections whose handshake has outlasted an attempt. The next attempt continues it."""
+        self.calls = CallLimit(_MAX_CALLS)
+        # One caller at a time asks for the lease time, or compares the clusters of the nodes. The others use its result.
+        self.discovery, self.comparison = CallLimit(1), CallLimit(1)
         self._pid = os.getpid()
 
     @property
@@ -103,10 +116,14 @@ class Route:
             raise HoldfastError("the call belongs to the parent process", "CANCELLED")
 
     def close(self) -> None:
-        for idle in list(self.idle.values()):
-            with suppress(IndexError):
-                while True:
-                    idle.pop().close()
+        _close_all([*self.idle.values(), *self.opening.values()])
+
+
+def _close_all(pools: Iterable[list[Any]]) -> None:
+    for pool in pools:
+        with suppress(IndexError):
+            while True:
+                pool.pop().close()
 
 
 class _Retry(Exception):
@@ -157,11 +174,13 @@ class Nodes:
             except _Retry as e:
                 may_have_happened |= body is not None and e.may_have_happened
                 problems[self._urls[node].geturl()] = str(e)
+            details = "; ".join(f"{url}: {problem}" for url, problem in problems.items())
+            route.calls.failure = route.discovery.failure = details
             route.node = (node + 1) % len(self._urls)
-            if now() + pause >= end or is_over():
-                details = "; ".join(f"{url}: {problem}" for url, problem in problems.items())
+            delay = timing.with_jitter(pause)
+            if now() + delay >= end or is_over():
                 raise Unavailable(f"no node answers ({details})", "UNAVAILABLE", may_have_happened)
-            time.sleep(pause)
+            time.sleep(delay)
             pause = min(2 * pause, timing.MAX_RETRY_PAUSE)
 
     def _attempt(self, route: Route, node: int, path: str, body: Json | None, timeout: float) -> Answer:
@@ -171,11 +190,15 @@ class Nodes:
             raise self._failure(route, node, status, answer)
         cluster = answer.get("header", answer).get("clusterId") or self.cluster_id
         if cluster and not self.cluster_id:
-            self._compare_clusters(route, node, cluster)
+            with route.comparison.permit(sent, math.inf):
+                if not self.cluster_id:
+                    self._compare_clusters(route, node, cluster)
         if not self._accepts_cluster(node, cluster):
             raise _Retry(f"it belongs to the cluster {cluster}, not to {self.cluster_id}", False)
         if "header" in answer:
             self._lease_time = answer["header"].get("leaseTime", "0"), sent
+        route.calls.answered_at, route.calls.failure, route.discovery.failure = now(), "", ""
+        _close_all([pool for other, pool in list(route.opening.items()) if other != node])  # no longer needed
         return Answer(answer, sent, cluster)
 
     def _failure(self, route: Route, node: int, status: int, problem: Json) -> Exception:
@@ -219,12 +242,24 @@ class Nodes:
         lease_time, seen = self._lease_time
         return lease_time if now() - seen <= _LEASE_TIME_MAX_AGE else None
 
-    def ask_lease_time(self, route: Route, timeout: float, is_over: Callable[[], bool]) -> str:
-        status = self.call(route, "node", None, timeout, None, is_over).body
+    def lease_time(self, route: Route, timeout: float, is_over: Callable[[], bool]) -> str:
+        """Returns a recent lease time. If none is known, one caller asks a node, and the others wait for it."""
+        known = self.recent_lease_time()
+        if known:
+            return known
+        with route.discovery.permit(now(), timeout) as left:
+            return self.recent_lease_time() or self._ask_lease_time(route, max(left, timing.MIN_ATTEMPT), is_over)
+
+    def _ask_lease_time(self, route: Route, timeout: float, is_over: Callable[[], bool]) -> str:
+        if is_over():
+            raise Unavailable("the call was cancelled", "UNAVAILABLE")
+        status, sent, _ = self.call(route, "node", None, timeout, None, is_over)
         if status.get("serving") is False:
             # That node has not caught up. With its time, the leader would refuse the request as too old.
             status = self.call(route, "members", None, timeout, None, is_over).body.get("header", status)
-        return str(status.get("leaseTime", "0"))
+        lease_time = str(status.get("leaseTime", "0"))
+        self._lease_time = lease_time, sent
+        return lease_time
 
     def await_event(self, route: Route, name: str, after_index: int) -> None:
         """Returns when a lock has changed, and otherwise after a few seconds."""
@@ -234,7 +269,7 @@ class Nodes:
             with connection.getresponse() as lines:
                 if any(b'"kind"' in line or now() > end for line in lines):
                     return
-        time.sleep(max(0, min(0.5, end - now())))  # without a stream, the caller polls
+        time.sleep(max(0, min(timing.with_jitter(0.5), end - now())))  # without a stream, the caller polls
 
     def _headers(self) -> dict[str, str]:
         try:
@@ -250,9 +285,34 @@ class Nodes:
 
     def _connect(self, node: int, timeout: float) -> http.client.HTTPConnection:
         url = self._urls[node]
+        # Another kind of context can verify the certificate in `wrap_socket`, so its handshake cannot be deferred.
+        if url.scheme == "https" and type(self._tls) is ssl.SSLContext:
+            return _TlsConnection(url.netloc, timeout, self._tls)
         if url.scheme == "https":
             return http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self._tls)
         return http.client.HTTPConnection(url.netloc, timeout=timeout)
+
+    def _open(self, route: Route, node: int, timeout: float) -> http.client.HTTPConnection:
+        """Opens a connection. It keeps a waiting handshake, because a new one would start at the end of the queue."""
+        opening = route.opening.setdefault(node, [])
+        connection: http.client.HTTPConnection
+        try:
+            connection = opening.pop(0)
+            connection.timeout = timeout
+        except IndexError:
+            connection = self._connect(node, timeout)
+        try:
+            connection.connect()
+        except BaseException as e:
+            is_waiting = isinstance(e, socket.timeout) and isinstance(connection.sock, ssl.SSLSocket)
+            if is_waiting and isinstance(connection, _TlsConnection) and now() - connection.created < timing.MAX_HANDSHAKE:
+                opening.append(connection)
+            else:
+                connection.close()
+            if isinstance(e, _NO_ANSWER):
+                raise _Retry(_explain(e), False) from e
+            raise
+        return connection
 
     def _exchange(self, route: Route, node: int, path: str, body: Json | None, timeout: float) -> tuple[int, Json]:
         route.check_process()
@@ -262,7 +322,7 @@ class Nodes:
             connection = idle.pop()
             connection.sock.settimeout(timeout)
         except IndexError:
-            connection = self._connect(node, timeout)
+            connection = self._open(route, node, timeout)
         try:
             connection.request("GET" if data is None else "POST", f"{self._urls[node].path}/v1/{path}", data, headers)
             response = connection.getresponse()
@@ -270,11 +330,11 @@ class Nodes:
             answer = json.loads(text) if "json" in response.getheader("Content-Type", "") else None
         except BaseException as e:
             connection.close()
-            route.close()  # the other connections are probably broken too
+            _close_all(list(route.idle.values()))  # the other connections are probably broken too
             if isinstance(e, _NO_ANSWER):
-                raise _Retry(_explain(e), not isinstance(e, _NOT_SENT)) from e
+                raise _Retry(_explain(e), True) from e
             raise
-        if connection.sock and len(idle) < _MAX_IDLE_CONNECTIONS:
+        if connection.sock:
             idle.append(connection)
         else:
             connection.close()

@@ -2,6 +2,13 @@
 
 from __future__ import annotations
 
+import random
+import sys
+import time
+
+DEFAULT_TIMEOUT = 10
+MAX_HANDSHAKE = 60  # for a TLS handshake, which can wait at a node behind those of many other clients
+MAX_LOCAL_PAUSE = 60  # in a queue of this process, because a timer cannot wait for ever
 MAX_ATTEMPT = 3  # for one node, so that a frozen one leaves time for the others
 MIN_ATTEMPT = 0.5  # so that a busy node can answer, however short the TTL is
 FIRST_RETRY_PAUSE = 0.01  # doubles after each node that fails
@@ -16,6 +23,20 @@ _AFTER_END_OF_WAIT = 0.05
 _MIN_RELEASE = 1
 _CLOCK_RATE = 0.99  # the clock of the cluster can run 1 % faster than this one
 _MAX_MARGIN = 0.1
+
+_random = random.SystemRandom()  # differs after a fork, and leaves the sequence of the program's own generator alone
+
+
+def now() -> float:
+    """Reads a monotonic clock that also runs while the machine is suspended."""
+    if sys.platform == "win32":
+        return time.monotonic()
+    return time.clock_gettime(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
+
+
+def with_jitter(pause: float) -> float:
+    """Returns a random pause of about this length, so that callers that have failed together do not retry together."""
+    return pause * _random.uniform(0.5, 1.5)
 
 
 def attempt_time(timeout: float) -> float:

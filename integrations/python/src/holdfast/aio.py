@@ -32,7 +32,7 @@ from ._errors import (
 from ._held import HeldState
 from ._leases import Lease, Signal
 from ._mutex import BoundAtEntry, F, MutexState, Owner, is_attempt, too_late, works_later
-from ._nodes import now
+from ._timing import now
 from ._try_block import accepts_none
 from ._workers import Worker, current_worker
 
@@ -64,11 +64,13 @@ class _Threads:
     def __init__(self, limit: int) -> None:
         self._free = threading.Semaphore(limit)
         self._calls: deque[tuple[Callable[[], Any], Future[Any]]] = deque()
+        self._urgent: deque[tuple[Callable[[], Any], Future[Any]]] = deque()
 
-    def run(self, call: Callable[[], _T]) -> asyncio.Future[_T]:
+    def run(self, call: Callable[[], _T], is_urgent: bool = False) -> asyncio.Future[_T]:
+        """Runs a call in the order of arrival. Urgent calls pass the others."""
         result: Future[_T] = Future()
         result.set_running_or_notify_cancel()  # a cancelled task must not cancel its release
-        self._calls.append((call, result))
+        (self._urgent if is_urgent else self._calls).append((call, result))
         if self._free.acquire(blocking=False):
             try:
                 threading.Thread(target=self._work, name="holdfast-call", daemon=True).start()
@@ -80,10 +82,10 @@ class _Threads:
     def _work(self) -> None:
         while True:
             try:
-                call, result = self._calls.popleft()
+                call, result = (self._urgent or self._calls).popleft()
             except IndexError:
                 self._free.release()
-                if self._calls and self._free.acquire(blocking=False):
+                if (self._urgent or self._calls) and self._free.acquire(blocking=False):
                     continue  # a call has come just before the release
                 return
             try:
@@ -241,7 +243,7 @@ class Held(HeldState):
 
     def release(self) -> asyncio.Future[None]:
         """Starts the release. Await the result, which raises `LockLost` if the lock was lost before."""
-        return self._threads.run(self._lease.begin_release())
+        return self._threads.run(self._lease.begin_release(), is_urgent=True)
 
     async def __aenter__(self) -> Held:  # noqa: PYI034 (Self needs Python 3.11)
         self._lease.enter("`async with locks.lock(name):`")
@@ -339,7 +341,7 @@ class Client:
         except (Exception, asyncio.CancelledError) as e:
             if acquire.needs_cancel(e):
                 acquire.interrupt()
-                await self._threads.run(acquire.cancel)
+                await self._threads.run(acquire.cancel, is_urgent=True)
             raise
 
     async def _hold(self, names: list[str], options: Mapping[str, Any]) -> Held:

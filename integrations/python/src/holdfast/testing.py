@@ -9,7 +9,7 @@ from ._acquire import Seconds, seconds
 from ._client import Client
 from ._leases import Lease
 from ._memory import MemoryNodes, MemoryTable
-from ._nodes import now
+from ._timing import now
 
 __all__ = ["InMemoryCluster"]
 
@@ -23,7 +23,7 @@ class InMemoryCluster:
 
     def connect(self) -> Client:
         """Returns a new client, like `holdfast.connect`."""
-        client = Client(MemoryNodes(self._table), 10)
+        client = Client(MemoryNodes(self._table), None)
         self._clients.add(client)
         return client
 
