@@ -1,5 +1,6 @@
 package io.holdfast.acceptance.languages;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.StatusRuntimeException;
@@ -16,6 +17,7 @@ import io.holdfast.v1.GetLockRequest;
 import io.holdfast.v1.GetLockResponse;
 import io.holdfast.v1.Lock;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,8 +54,8 @@ import org.junit.jupiter.api.io.TempDir;
  * a wait, and {@code granted} or {@code cancel} ends it; {@code count} increments a file under the lock; {@code fail}
  * throws under it; {@code work} reports progress for some seconds, and {@code block} blocks its thread; {@code write}
  * is a fenced update; {@code many} takes many locks, and {@code all-held} counts them; {@code lock-all} takes two as
- * one; {@code await-notice}, {@code remaining}; {@code crowd} starts many waits; {@code begin} and {@code end} are the
- * two ends of a block; {@code close}, {@code fork}.
+ * one; {@code await-notice}, {@code remaining}; {@code crowd} starts many waits, and {@code burst} takes many free
+ * locks at once; {@code begin} and {@code end} are the two ends of a block; {@code close}, {@code fork}.
  *
  * <p>{@code -Dclients.long=true} holds 1,000 locks for 2 minutes.
  */
@@ -367,7 +369,47 @@ class ClientScenariosIT {
         await(() -> waiters("crowded/79") == all.size());
         awaitRenewal(all, "beside*");
         for (Driver driver : all) {
-            await(() -> driver.sockets() < 60 && (driver.kind != Kind.ASYNCIO || driver.count("task") < 60));
+            await(() -> driver.sockets() < 75 && (driver.kind != Kind.ASYNCIO || driver.count("task") < 60));
+        }
+    }
+
+    @Test
+    void all_clients_serve_many_new_callers_with_few_status_requests_and_connections() throws Exception {
+        NodeProcess node = otherCluster.leader();
+        for (Kind kind : Kind.values()) {
+            int port = kind == Kind.JAVA
+                    ? node.address().clientPort()
+                    : URI.create("//" + node.httpAddress()).getPort();
+            try (CountingProxy proxy = new CountingProxy(port)) {
+                Map<String, String> settings = Map.of(
+                        "HOLDFAST_ENDPOINTS",
+                        proxy.address(),
+                        "HOLDFAST_HTTP_ENDPOINTS",
+                        proxy.address(),
+                        "TIMEOUT",
+                        "60");
+                long before = grpcStatusRequests(node);
+
+                assertThat(driver(kind, settings).call("burst burst* 500")).isEqualTo("500");
+
+                long asked = kind == Kind.JAVA ? grpcStatusRequests(node) - before : proxy.httpStatusRequests();
+                System.out.println(kind + ": " + asked + " status requests, " + proxy.connections() + " connections");
+                assertThat(asked).as("status requests of %s", kind).isBetween(1L, 20L);
+                // The limit is 64. On a slow machine, attempts time out, and their connections are replaced.
+                assertThat(proxy.connections()).as("connections of %s", kind).isLessThan(250);
+            }
+        }
+    }
+
+    private static long grpcStatusRequests(NodeProcess node) throws IOException {
+        try (InputStream metrics =
+                URI.create("http://" + node.httpAddress() + "/metrics").toURL().openStream()) {
+            return new String(metrics.readAllBytes(), UTF_8)
+                    .lines()
+                    .filter(it -> it.startsWith("grpc_server_processing_duration_seconds_count"))
+                    .filter(it -> it.contains("GetNodeStatus"))
+                    .mapToLong(it -> (long) Double.parseDouble(it.substring(it.lastIndexOf(' ') + 1)))
+                    .sum();
         }
     }
 

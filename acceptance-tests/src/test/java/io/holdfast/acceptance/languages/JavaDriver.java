@@ -2,6 +2,7 @@ package io.holdfast.acceptance.languages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.client.Acquisition;
 import io.holdfast.client.ClientBuilder;
 import io.holdfast.client.HeldLock;
 import io.holdfast.client.HoldfastClient;
@@ -18,11 +19,16 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 
 /** The program of a {@link Driver} for the Java client. It has the commands of the scenarios for all clients. */
@@ -63,6 +69,7 @@ final class JavaDriver {
                 LockSetRequest both = LockSetRequest.of(name, words.get(2)).withTtl(ttl(words));
                 yield keep(name, client.locks().holdAll(both, RenewalTerms.PLAIN, (grant, reason) -> {}));
             }
+            case "burst" -> burst(name, Integer.parseInt(words.get(2)));
             case "held" -> lock(name).isHeld();
             case "remaining" -> lock(name).remaining().toMillis();
             case "await-notice" -> lock(name).noticeFuture().get().reason();
@@ -123,6 +130,21 @@ final class JavaDriver {
     private void queue(String name, List<String> words) {
         waits.put(name, new FutureTask<>(() -> hold(name, words)));
         Thread.startVirtualThread(waitFor(name));
+    }
+
+    private int burst(String prefix, int count) throws Exception {
+        List<Callable<Boolean>> callers = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            LockRequest request = LockRequest.of(prefix + "/" + i).withTtl(Duration.ofMinutes(10));
+            callers.add(() -> client.acquire(request) instanceof Acquisition.Granted);
+        }
+        int granted = 0;
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Future<Boolean> result : threads.invokeAll(callers)) {
+                granted += result.get() ? 1 : 0;
+            }
+        }
+        return granted;
     }
 
     private static boolean work(HeldLock lock, Duration time) throws InterruptedException {

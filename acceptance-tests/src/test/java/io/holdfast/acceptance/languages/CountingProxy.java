@@ -1,0 +1,67 @@
+package io.holdfast.acceptance.languages;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** A proxy for a port of a node that counts the connections, and the HTTP requests for the status of the node. */
+final class CountingProxy implements AutoCloseable {
+    private final ServerSocket server = new ServerSocket(0, 1_024, InetAddress.getLoopbackAddress());
+    private final AtomicInteger connections = new AtomicInteger();
+    private final AtomicInteger statusRequests = new AtomicInteger();
+
+    CountingProxy(int port) throws IOException {
+        Thread.startVirtualThread(() -> {
+            try {
+                while (true) {
+                    Socket client = server.accept();
+                    connections.incrementAndGet();
+                    Socket node = new Socket(InetAddress.getLoopbackAddress(), port);
+                    Thread.startVirtualThread(() -> copy(client, node));
+                    Thread.startVirtualThread(() -> copy(node, client));
+                }
+            } catch (IOException e) {
+                // The proxy was closed.
+            }
+        });
+    }
+
+    private void copy(Socket from, Socket to) {
+        try (from;
+                to) {
+            to.setTcpNoDelay(true);
+            InputStream in = from.getInputStream();
+            byte[] bytes = new byte[16 << 10];
+            for (int count = in.read(bytes); count > 0; count = in.read(bytes)) {
+                if (new String(bytes, 0, count, ISO_8859_1).startsWith("GET /v1/node ")) {
+                    statusRequests.incrementAndGet();
+                }
+                to.getOutputStream().write(bytes, 0, count);
+            }
+        } catch (IOException e) {
+            // The other direction has closed the connection.
+        }
+    }
+
+    String address() {
+        return "127.0.0.1:" + server.getLocalPort();
+    }
+
+    int connections() {
+        return connections.get();
+    }
+
+    int httpStatusRequests() {
+        return statusRequests.get();
+    }
+
+    @Override
+    public void close() throws IOException {
+        server.close();
+    }
+}
