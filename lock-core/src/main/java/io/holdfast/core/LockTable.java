@@ -9,6 +9,7 @@ import io.holdfast.core.history.HistoryView;
 import io.holdfast.core.image.Changes;
 import io.holdfast.core.image.Image;
 import io.holdfast.core.image.StoreImage;
+import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.CommandLevels;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.keyspace.KeyspaceEntry;
@@ -48,6 +49,9 @@ import java.util.stream.Stream;
  * <p>Not thread safe. One thread applies entries, and no other thread may read meanwhile.
  */
 public final class LockTable {
+    /** The work of a change of the table that causes an event, in the units of {@link Budget}. */
+    private static final long EVENT_WORK = 100;
+
     private static final int MAX_EXAMINED_WAITERS = 10_000;
 
     private final State state;
@@ -57,6 +61,9 @@ public final class LockTable {
     private final LockHistory lockHistory;
     private final DeadlockDetector deadlocks;
     private final CommandLevels commandLevels;
+
+    /** The work of the last entry before its first command, and after each command. */
+    private long[] workAfterCommand = {};
 
     /** The lease time of the present call of {@link #readAt}, or 0. It is no part of the state. */
     private long readNanos;
@@ -148,9 +155,12 @@ public final class LockTable {
                 new KeyspaceEntry(state.keyspaces, state.lockChanges, state.finished, state.clockNanos());
         keyspaces.expireDue(state.featureLevel());
         List<Outcome> outcomes = new ArrayList<>(commands.size());
+        workAfterCommand = new long[commands.size() + 1];
+        workAfterCommand[0] = EVENT_WORK * state.newEventCount();
         for (Command command : commands) {
             outcomes.add(run(command, keyspaces));
             keyspaces.endCommand(outcomes.size() - 1);
+            workAfterCommand[outcomes.size()] = keyspaces.work() + EVENT_WORK * state.newEventCount();
         }
         return new Applied(position, outcomes, state.takeEvents(), keyspaces.messages());
     }
@@ -198,37 +208,24 @@ public final class LockTable {
     }
 
     /**
-     * Tells whether a command renews a hold or session that exists, or is a command of a keyspace that looks like the
-     * renewal or release of a lock by its holder. Changes nothing.
+     * Asks the keyspace of a command, see {@link HostedKeyspace#isFromHolder}. Changes nothing.
      *
      * @param command the command
-     * @return whether it is
+     * @return its answer
      */
-    public boolean isFromHolder(Command command) {
-        return switch (command) {
-            case Command.FromPrincipal(String sender, Command.RenewSessions it) ->
-                it.sessions().stream()
-                        .anyMatch(id -> state.sessions.get(id) != null
-                                && ownership.refusalOfSession(sender, id).isEmpty());
-            case Command.FromPrincipal it -> ownership.refusal(it).isEmpty() && isFromHolder(it.command());
-            case Command.OnKeyspace on -> keyspaceOf(on).isFromHolder(on.command());
-            case Command.RenewSessions it -> it.sessions().stream().anyMatch(id -> state.sessions.get(id) != null);
-            case Command.RenewHold it -> {
-                Lock lock = state.lock(it.name());
-                yield lock != null && lock.holders.of(it.owner()) != null;
-            }
-            default -> false;
-        };
+    public boolean isFromHolder(Command.OnKeyspace command) {
+        return keyspaceOf(command).isFromHolder(command.command());
     }
 
     /**
-     * Asks the keyspace of a command, see {@link HostedKeyspace#canAcquire}. Changes nothing.
+     * Returns what a command of the last applied entry has cost, so that the leader can charge its client. This is no
+     * state.
      *
-     * @param command the command
-     * @return its answer; false for a command without a keyspace
+     * @param index the position of the command in that entry
+     * @return its work in the units of {@link Budget}, with one unit for each byte of output
      */
-    public boolean canAcquire(Command command) {
-        return command instanceof Command.OnKeyspace on && keyspaceOf(on).canAcquire(on.command());
+    public long workOfCommand(int index) {
+        return workAfterCommand[index + 1] - workAfterCommand[index];
     }
 
     /**

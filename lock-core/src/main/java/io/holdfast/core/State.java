@@ -430,6 +430,10 @@ final class State {
         }
     }
 
+    int newEventCount() {
+        return newEvents.size();
+    }
+
     List<Event> takeEvents() {
         List<Event> taken = List.copyOf(newEvents);
         newEvents.clear();

@@ -14,6 +14,7 @@ import io.holdfast.door.DoorContext;
 import io.holdfast.door.DoorSetting;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.door.OpenDoor;
+import io.holdfast.door.RequestClass;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -113,7 +114,7 @@ public record TinyDoor(String name, int featureLevel) implements FrontDoor, Keys
         @Override
         protected void channelRead0(ChannelHandlerContext context, ByteBuf line) {
             Bytes lock = Bytes.of(ByteBufUtil.getBytes(line));
-            var unused = node.submit(caller -> lock, false).whenComplete((reply, unknown) -> {
+            var unused = node.submit(caller -> lock, RequestClass.OTHER).whenComplete((reply, unknown) -> {
                 var unusedToo = unknown == null ? context.writeAndFlush(line(reply)) : context.close();
             });
         }

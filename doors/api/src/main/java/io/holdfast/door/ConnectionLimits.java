@@ -4,7 +4,7 @@ package io.holdfast.door;
 @FunctionalInterface
 public interface ConnectionLimits {
     /** {@return the memory of the connection} */
-    ConnectionBuffers.Account buffers();
+    NodeMemory.Account buffers();
 
     /**
      * Changes the count of memory. If all connections together hold too much, the one that holds most is closed.
@@ -15,9 +15,9 @@ public interface ConnectionLimits {
         buffers().add(bytes);
     }
 
-    /** {@return whether connections that have work should stop reading, because all together hold much memory} */
-    default boolean isScarce() {
-        return buffers().isScarce();
+    /** {@return whether this connection should stop reading until its commands are answered} */
+    default boolean exceedsFairShare() {
+        return buffers().exceedsFairShare();
     }
 
     /** {@return what counts the requests of the connection} */

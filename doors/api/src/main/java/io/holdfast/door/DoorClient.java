@@ -52,18 +52,18 @@ public interface DoorClient {
      * one effect. A refused command does not stop later ones.
      *
      * @param command encodes the command with the permissions of its caller
-     * @param keepsOrReturnsLock whether the limit of requests per second does not apply. It does not apply either if
-     *     the keyspace recognizes the command of a holder
+     * @param requestClass decides how the command waits. The limit of requests per second does not apply either if the
+     *     keyspace recognizes the command of a holder
      * @param reply gets the reply of the keyspace or of {@link FrontDoor#refuse}, on any thread. It fails if the
      *     outcome is unknown; all later commands then fail too, and the door must close the connection. A listener that
      *     needs {@link #replyInLogOrder} must be added before this call, because the reply can arrive during it
      */
-    void submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock, CompletableFuture<Bytes> reply);
+    void submit(Function<DoorCaller, Bytes> command, RequestClass requestClass, CompletableFuture<Bytes> reply);
 
-    /** {@return the reply to a command} See {@link #submit(Function, boolean, CompletableFuture)}. */
-    default CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock) {
+    /** {@return the reply to a command} See {@link #submit(Function, RequestClass, CompletableFuture)}. */
+    default CompletionStage<Bytes> submit(Function<DoorCaller, Bytes> command, RequestClass requestClass) {
         CompletableFuture<Bytes> reply = new CompletableFuture<>();
-        submit(command, keepsOrReturnsLock, reply);
+        submit(command, requestClass, reply);
         return reply;
     }
 

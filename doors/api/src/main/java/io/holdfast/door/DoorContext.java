@@ -39,8 +39,8 @@ public interface DoorContext {
     void onMessageThread(Runnable task);
 
     /**
-     * Sends a command of the door itself to the leader, such as the renewal of many sessions. No permissions and no
-     * limit of requests apply, and it has no order with other commands. Any thread can call this.
+     * Sends a command of the door itself to the leader, to renew many sessions. It travels as a renewal. No permissions
+     * and no limit of requests apply, and it has no order with other commands. Any thread can call this.
      *
      * @param command the encoded command, at most {@link #maxCommandBytes}
      * @return as {@link DoorClient#submit}, once this node has applied the command; fails if that takes too long. It

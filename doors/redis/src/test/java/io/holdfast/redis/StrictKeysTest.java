@@ -12,6 +12,7 @@ import io.holdfast.core.model.FencingToken;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
 import io.holdfast.core.view.TokenStatus;
+import io.holdfast.redis.keyspace.HolderCommands;
 import io.holdfast.redis.value.RedisReply;
 import java.util.List;
 import java.util.OptionalLong;
@@ -148,7 +149,6 @@ class StrictKeysTest {
         redis.run("SET", "job", "me");
         redis.run("HSET", "hash", "me", "1");
         redis.run("SET", "data", "x".repeat(10_000));
-        redis.run("SET", "half", "x".repeat(5_000));
         Predicate<String> isFromHolder =
                 words -> redis.table.isFromHolder((Command.OnKeyspace) command(List.of(words.split(" ", -1))));
 
@@ -165,8 +165,6 @@ class StrictKeysTest {
                 .allMatch(isFromHolder);
         assertThat(List.of(
                         "GET job",
-                        "GetEx data PX 1",
-                        "holdfast.exec 0 2 GETEX half 2 GETEX half",
                         "SET job me NX",
                         "SET job you",
                         "EVALSHA 00 1 job you",
@@ -179,19 +177,13 @@ class StrictKeysTest {
     }
 
     @Test
-    void attempts_to_acquire_are_told_from_commands_on_data() {
-        RedisTable redis = table(true);
-        Predicate<String> canAcquire = words -> redis.table.canAcquire(command(List.of(words.split(" ", -1))));
+    void only_a_change_of_an_expiry_is_a_renewal() {
+        Predicate<String> isRenewal = words -> HolderCommands.isRenewal(List.of(words.split(" ", -1)));
 
-        assertThat(List.of("set job me px 1 nx", "SETNX job me", "HOLDFAST.LOCK job me PX 1"))
-                .allMatch(canAcquire);
-        assertThat(List.of(
-                        "GET job",
-                        "SET job nx",
-                        "SET job me NX Get",
-                        "EVALSHA 00 1 job me",
-                        "SETNX job " + "x".repeat(10_000)))
-                .noneMatch(canAcquire);
+        assertThat(List.of("PEXPIRE job 1", "expire job 1 GT", "EXPIREAT job 1", "pExpireAt job 1"))
+                .allMatch(isRenewal);
+        assertThat(List.of("DEL job", "GETEX job PX 1", "SET job me PX 1 XX", "EVALSHA 00 1 job me"))
+                .noneMatch(isRenewal);
     }
 
     @Test

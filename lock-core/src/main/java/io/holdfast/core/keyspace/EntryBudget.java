@@ -63,4 +63,8 @@ public final class EntryBudget {
     public void countMessage(Bytes message) {
         output += BYTES_PER_MESSAGE + message.length();
     }
+
+    long workAndOutput() {
+        return work + output;
+    }
 }

@@ -42,24 +42,13 @@ public interface HostedKeyspace {
     }
 
     /**
-     * Tells whether a command looks like the renewal or release of a lock by its holder. Such commands have priority
-     * under overload. Changes nothing, and takes little time.
+     * Tells whether a command looks like the renewal or release of a lock by its holder. The limit of requests per
+     * second does not apply to such commands. Changes nothing, and takes little time.
      *
      * @param command the encoded command
      * @return whether it does
      */
     default boolean isFromHolder(Bytes command) {
-        return false;
-    }
-
-    /**
-     * Tells whether a command is one of those with which libraries acquire a lock. They do not wait behind all
-     * expensive commands of other kinds. Changes nothing, and takes little time.
-     *
-     * @param command the encoded command
-     * @return whether it is
-     */
-    default boolean canAcquire(Bytes command) {
         return false;
     }
 

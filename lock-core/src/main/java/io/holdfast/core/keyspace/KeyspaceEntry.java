@@ -87,6 +87,11 @@ public final class KeyspaceEntry {
         }
     }
 
+    /** {@return the units of work and the bytes of output that the commands have used so far} */
+    public long work() {
+        return budget.workAndOutput();
+    }
+
     public List<Applied.Message> messages() {
         return messages;
     }

@@ -73,5 +73,8 @@ public final class FeatureLevel {
     /** From this feature level on, ZooKeeper nodes with five more words in their names can wait behind a gate. */
     public static final int MORE_ZOOKEEPER_WORDS = 10;
 
+    /** From this feature level on, a follower tells the leader which connection has sent the commands of a door. */
+    public static final int FORWARDED_CLIENTS = 10;
+
     private FeatureLevel() {}
 }

@@ -15,7 +15,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.MetadataUtils;
 import io.holdfast.core.LockTable;
 import io.holdfast.server.error.ApiException;
-import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.v1.ErrorReason;
@@ -55,7 +54,7 @@ public final class AccessControl {
     /** Is not set for the node's own calls. */
     private static final CallOptions.Key<Forwarding> FORWARDING = CallOptions.Key.create("holdfast-forwarding");
 
-    private record Forwarding(Caller caller, long revision, boolean usesMuch) {}
+    private record Forwarding(Caller caller, long revision) {}
 
     private static final String SCHEME = "Bearer ";
 
@@ -347,8 +346,7 @@ public final class AccessControl {
         Caller caller = admission == null
                 ? withoutCredentials().orElseThrow(AccessControl::noCredentials)
                 : admission.confirm();
-        boolean usesMuch = ClientConnectionMemory.CLIENT_USES_MUCH.get(request).getAsBoolean();
-        return CallOptions.DEFAULT.withOption(FORWARDING, new Forwarding(caller, revision, usesMuch));
+        return CallOptions.DEFAULT.withOption(FORWARDING, new Forwarding(caller, revision));
     }
 
     /** {@return a value that is equal for two calls to which {@link #nodeCredentials} adds the same headers} */
@@ -371,9 +369,6 @@ public final class AccessControl {
                         .orElseGet(Metadata::new);
                 if (forwarding != null) {
                     headers.put(REVISION, Long.toString(forwarding.revision()));
-                    if (forwarding.usesMuch()) {
-                        headers.put(ClientConnectionMemory.USES_MUCH, "true");
-                    }
                 }
                 String secret = policy.nodeSecret();
                 if (!secret.isEmpty()) {

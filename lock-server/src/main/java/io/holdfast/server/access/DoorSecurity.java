@@ -1,7 +1,6 @@
 package io.holdfast.server.access;
 
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.NettyServerBuilder;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.net.ClientLimits;
@@ -63,11 +62,6 @@ public final class DoorSecurity {
     /** {@return the check of credentials and permissions} */
     public AccessControl access() {
         return access;
-    }
-
-    /** Encrypts the connections of a server. */
-    public void secure(NettyServerBuilder server) {
-        certificates.ifPresent(it -> server.sslContext(it.grpcServerContext()));
     }
 
     /** Secures a connection to another node. */

@@ -7,6 +7,7 @@ import static io.holdfast.v1.AccessRule.Permission.REVOKE;
 import static io.holdfast.v1.AccessRule.Permission.WATCH;
 
 import io.grpc.MethodDescriptor;
+import io.holdfast.door.RequestClass;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.AccessServiceGrpc;
@@ -41,20 +42,19 @@ import java.util.stream.Stream;
 public final class MethodPermissions {
     static final Map<String, Rule> RULES = new HashMap<>();
 
-    /** The methods that are not rate-limited, because a client keeps or returns a lock with them. */
-    private static final Set<String> UNLIMITED = Stream.of(
-                    LockServiceGrpc.getRenewMethod(),
-                    LockServiceGrpc.getReleaseMethod(),
-                    LockServiceGrpc.getReleaseAllMethod(),
-                    LockServiceGrpc.getGiveUpMethod(),
-                    LockServiceGrpc.getGiveUpAllMethod(),
-                    SessionServiceGrpc.getRenewSessionsMethod(),
-                    SessionServiceGrpc.getRenewLeasesMethod(),
-                    SessionServiceGrpc.getKeepAliveMethod(),
-                    SessionServiceGrpc.getCloseSessionMethod(),
-                    CallServiceGrpc.getCarryCallsMethod()) // its calls are counted one by one
-            .map(MethodDescriptor::getFullMethodName)
-            .collect(Collectors.toUnmodifiableSet());
+    private static final Set<String> RENEWALS = methods(
+            LockServiceGrpc.getRenewMethod(),
+            SessionServiceGrpc.getRenewSessionsMethod(),
+            SessionServiceGrpc.getRenewLeasesMethod(),
+            SessionServiceGrpc.getKeepAliveMethod());
+
+    private static final Set<String> RELEASES = methods(
+            LockServiceGrpc.getReleaseMethod(),
+            LockServiceGrpc.getReleaseAllMethod(),
+            LockServiceGrpc.getGiveUpMethod(),
+            LockServiceGrpc.getGiveUpAllMethod(),
+            SessionServiceGrpc.getCloseSessionMethod(),
+            CallServiceGrpc.getCarryCallsMethod()); // its calls are classified one by one
 
     /** A method between nodes, which is not in the table. */
     private static final Rule UNKNOWN = new Rule(ADMIN, request -> List.of(""));
@@ -142,9 +142,16 @@ public final class MethodPermissions {
         RULES.put(method.getFullMethodName(), new Rule(permission, (Function<Object, Collection<String>>) names));
     }
 
-    /** {@return whether the method is rate-limited} */
-    public static boolean isLimited(MethodDescriptor<?, ?> method) {
-        return !UNLIMITED.contains(method.getFullMethodName());
+    private static Set<String> methods(MethodDescriptor<?, ?>... methods) {
+        return Stream.of(methods).map(MethodDescriptor::getFullMethodName).collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** {@return the class of the requests of a method} */
+    public static RequestClass classOf(MethodDescriptor<?, ?> method) {
+        if (RENEWALS.contains(method.getFullMethodName())) {
+            return RequestClass.RENEWAL;
+        }
+        return RELEASES.contains(method.getFullMethodName()) ? RequestClass.RELEASE : RequestClass.OTHER;
     }
 
     /**

@@ -71,7 +71,8 @@ final class PermissionCheck implements ServerInterceptor {
         try {
             Caller known = access.identify(headers, call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
             // The node that received a request from the client has counted it.
-            if (!access.isForwarded(headers, known) && MethodPermissions.isLimited(call.getMethodDescriptor())) {
+            if (!access.isForwarded(headers, known)
+                    && MethodPermissions.classOf(call.getMethodDescriptor()).isRateLimited()) {
                 access.limits().countRequest(() -> name(known, call.getAttributes()));
             }
             caller = known;

@@ -12,7 +12,6 @@ import java.time.Duration;
  * @param forwardTimeout how long a forwarded request can take, in addition to its wait time
  * @param maxPageSize maximum number of locks or sessions in one answer
  * @param maxWaiters maximum number of waiting requests in one answer
- * @param maxCallBytes memory for the requests and responses under way
  */
 public record GrpcConfig(
         int maxRequestBytes,
@@ -21,8 +20,4 @@ public record GrpcConfig(
         Duration leaderWait,
         Duration forwardTimeout,
         int maxPageSize,
-        int maxWaiters,
-        long maxCallBytes) {
-    /** An eighth of the heap. */
-    public static final long USUAL_CALL_BYTES = Runtime.getRuntime().maxMemory() / 8;
-}
+        int maxWaiters) {}

@@ -16,6 +16,7 @@ import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.api.convert.ViewMapper;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
@@ -132,10 +133,12 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                 : Duration.ofNanos(ttl(acquire.owner(), ttlMillis).toNanos() / REQUESTS_PER_TTL);
         Duration wait = blockMillis == 0 || most.toMillis() < blockMillis ? most : Duration.ofMillis(blockMillis);
         UnaryOperator<Command> fromCaller = router.fromCaller();
+        Classification classification = Classification.current();
         return new Operation<>(
                 false,
                 wait,
-                limit -> store.acquire(fromCaller.apply(acquire), limit).thenApply(toResponse));
+                limit -> store.acquire(fromCaller.apply(acquire), limit, classification)
+                        .thenApply(toResponse));
     }
 
     /**
@@ -186,7 +189,8 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
         router.route(method, request, out, () -> {
             Command command = toCommand.apply(request);
             UnaryOperator<Command> fromCaller = router.fromCaller();
-            return Operation.write(() -> store.submit(fromCaller.apply(command))
+            Classification classification = Classification.current();
+            return Operation.write(() -> store.submit(fromCaller.apply(command), classification)
                     .thenCompose(answer -> isShared(answer.value()).thenApply(it -> toResponse.apply(answer, it))));
         });
     }

@@ -8,6 +8,7 @@ import io.holdfast.core.view.HoldOrigin;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.api.convert.ViewMapper;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter.Operation;
@@ -41,13 +42,18 @@ final class ReleaseByToken {
         Command ofNobody = toCommand.apply(
                 Owner.newBuilder().setId(UUID.randomUUID().toString()).build());
         Caller caller = Caller.current();
+        Classification classification = Classification.current();
         // A token never changes its owner, so the release ends the hold that was read, or none.
-        return Operation.write(() -> store.read(table -> names.stream()
-                        .flatMap(name -> table.origin(new LockName(name), new FencingToken(token)).stream())
-                        .findFirst())
-                .thenCompose(found -> store.submit(found.value()
-                        .map(origin -> toCommand.apply(permittedOwner(origin, caller, token)))
-                        .orElse(ofNobody)))
+        return Operation.write(() -> store.read(
+                        table -> names.stream()
+                                .flatMap(name -> table.origin(new LockName(name), new FencingToken(token)).stream())
+                                .findFirst(),
+                        classification)
+                .thenCompose(found -> store.submit(
+                        found.value()
+                                .map(origin -> toCommand.apply(permittedOwner(origin, caller, token)))
+                                .orElse(ofNobody),
+                        classification))
                 .thenApply(toResponse));
     }
 

@@ -13,13 +13,13 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.LockName;
-import io.holdfast.door.ConnectionBuffers.Counted;
+import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.access.EncodedEvents;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
-import io.holdfast.server.net.ClientConnectionMemory;
+import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.server.watch.EventFilter;
 import io.holdfast.server.watch.EventPosition;
 import io.holdfast.server.watch.WatchEnd;
@@ -74,7 +74,7 @@ final class WatchEndpoint implements BindableService {
         ServerCallHandler<WatchRequest, EncodedEvents> handler = (call, headers) -> {
             Object connection =
                     Objects.requireNonNullElse(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), "unknown");
-            ClientConnectionMemory memory = ClientConnectionMemory.of(call.getAttributes());
+            ConnectionMemory memory = ConnectionMemory.of(call.getAttributes());
             return ServerCalls.<WatchRequest, EncodedEvents>asyncServerStreamingCall((request, out) ->
                             watch(connection, memory, request, (ServerCallStreamObserver<EncodedEvents>) out))
                     .startCall(call, headers);
@@ -90,7 +90,7 @@ final class WatchEndpoint implements BindableService {
 
     private void watch(
             Object connection,
-            ClientConnectionMemory memory,
+            ConnectionMemory memory,
             WatchRequest request,
             ServerCallStreamObserver<EncodedEvents> out) {
         try {
@@ -155,7 +155,7 @@ final class WatchEndpoint implements BindableService {
     /** The stream of one watcher. */
     private final class Stream implements WatchOutput {
         private final Object connection;
-        private final ClientConnectionMemory memory;
+        private final ConnectionMemory memory;
         private final ServerCallStreamObserver<EncodedEvents> out;
         private final boolean showsIds;
 
@@ -163,10 +163,10 @@ final class WatchEndpoint implements BindableService {
         private final AtomicReference<WatchHub.@Nullable Watch> watch = new AtomicReference<>();
         private final AtomicBoolean isClosed = new AtomicBoolean();
 
-        /** The messages that wait for their turn. */
+        /** The messages that wait for a time slice. */
         private final AtomicInteger unsent = new AtomicInteger();
 
-        Stream(Object connection, ClientConnectionMemory memory, ServerCallStreamObserver<EncodedEvents> out) {
+        Stream(Object connection, ConnectionMemory memory, ServerCallStreamObserver<EncodedEvents> out) {
             this.memory = memory;
             this.connection = connection;
             this.out = out;
@@ -219,14 +219,14 @@ final class WatchEndpoint implements BindableService {
 
         @Override
         public int room() {
-            return memory.answers().roomForEvents();
+            return memory.buffers().roomForEvents();
         }
 
         @Override
         public void send(byte[] message) {
-            Counted<byte[]> waiting = memory.answers().hold(message, message.length);
+            Counted<byte[]> waiting = memory.buffers().hold(message, message.length);
             unsent.incrementAndGet();
-            memory.inTurn().execute(() -> {
+            memory.inSlices().execute(() -> {
                 // If the limit has dropped the message, it has closed the connection, and drops the later ones too.
                 waiting.take()
                         .filter(it -> !isClosed.get())
@@ -239,7 +239,7 @@ final class WatchEndpoint implements BindableService {
 
         @Override
         public void end(WatchEnd why) {
-            memory.inTurn().execute(() -> {
+            memory.inSlices().execute(() -> {
                 if (!isClosed.get()) {
                     out.onError(StatusMapper.of(error(why), METHOD));
                 }

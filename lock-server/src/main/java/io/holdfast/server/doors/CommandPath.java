@@ -3,6 +3,8 @@ package io.holdfast.server.doors;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.door.FrontDoor;
+import io.holdfast.server.overload.Classification;
+import io.holdfast.server.proposer.ReplicatedStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -19,14 +21,12 @@ interface CommandPath {
     OptionalLong issueTimeNanos();
 
     /**
-     * Executes a command if this node leads. The commands of one client are executed in the order of the calls.
-     *
-     * @param client stands for the connection
+     * Executes a command if this node leads. See {@link ReplicatedStore#submit(Command, Classification)} for the order.
      */
-    CompletionStage<Outcome> executeHere(Command.OnKeyspace command, Object client);
+    CompletionStage<Outcome> executeHere(Command.OnKeyspace command, Classification classification);
 
     /** Executes commands on the leader in their order, and waits some time if there is none. */
-    CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> commands);
+    CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> commands, Classification classification);
 
     /** {@return finds the replies that this node computes when it applies the commands} */
     LocalReplies localReplies();

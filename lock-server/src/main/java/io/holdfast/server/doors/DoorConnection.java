@@ -8,6 +8,7 @@ import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.door.ListedClient;
+import io.holdfast.door.RequestClass;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.Admission;
 import io.holdfast.server.access.Caller;
@@ -15,6 +16,8 @@ import io.holdfast.server.error.ApiException;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.ClientRegistry;
+import io.holdfast.server.overload.Classification;
+import io.holdfast.server.overload.Reservation;
 import io.holdfast.v1.AccessRule.Permission;
 import io.holdfast.v1.ErrorReason;
 import java.net.InetSocketAddress;
@@ -35,6 +38,9 @@ final class DoorConnection implements DoorClient {
     /** The commands of this caller contain no permissions, which could be too large for a quick check. */
     private static final DoorCaller ANYBODY = shown(Caller.ANYBODY, false);
 
+    /** The objects of this package and of the proposer for one command. */
+    private static final int PENDING_BYTES = 512;
+
     private static final int MAX_LISTED = 1_000;
 
     private final DoorEndpoint endpoint;
@@ -44,7 +50,7 @@ final class DoorConnection implements DoorClient {
     private final int maxCommandBytes;
     private final OrderedCommands commands;
 
-    /** All forks share it, so that the connection gets one turn. */
+    /** All forks share it, so that the reads of the connection keep their order. */
     private final KeyspaceReads.OfConnection reads;
 
     /** Stands for the connection, which all forks share. */
@@ -84,7 +90,7 @@ final class DoorConnection implements DoorClient {
         this.certificate = certificate;
         this.credentials = ifKnown(this::withoutToken);
         this.connection = connection;
-        this.commands = new OrderedCommands(endpoint, connection, limits.buffers());
+        this.commands = new OrderedCommands(endpoint, limits.buffers());
     }
 
     @Override
@@ -193,14 +199,27 @@ final class DoorConnection implements DoorClient {
     }
 
     @Override
-    public void submit(
-            Function<DoorCaller, Bytes> command, boolean keepsOrReturnsLock, CompletableFuture<Bytes> reply) {
-        ifAllowed(
-                command,
-                keepsOrReturnsLock,
-                reply,
-                (encoded, admission) ->
-                        commands.submit(encoded, keepsOrReturnsLock ? "" : origin(), admission, isInLogOrder, reply));
+    public void submit(Function<DoorCaller, Bytes> command, RequestClass requestClass, CompletableFuture<Bytes> reply) {
+        ifAllowed(command, requestClass, reply, (encoded, admission) -> {
+            boolean isRenewal = requestClass == RequestClass.RENEWAL;
+            Reservation memory = access.limits()
+                    .requestMemory()
+                    .reserve(connection.key(), requestClass.name(), isRenewal, PENDING_BYTES + encoded.length());
+            if (memory == null) {
+                reply.complete(refuse(
+                        Refusal.UNAVAILABLE, "requests under way fill the memory of this node; try again later"));
+                return;
+            }
+            var unused = reply.whenComplete((any, unknown) -> memory.release());
+            Classification classification = new Classification(connection.key(), isRenewal, memory);
+            commands.submit(
+                    encoded,
+                    requestClass.isRateLimited() ? origin() : "",
+                    classification,
+                    admission,
+                    isInLogOrder,
+                    reply);
+        });
     }
 
     /** {@return the origin of the command that has just been admitted} */
@@ -229,13 +248,17 @@ final class DoorConnection implements DoorClient {
 
     @Override
     public void read(Function<DoorCaller, Bytes> command, boolean isLinearizable, CompletableFuture<Bytes> reply) {
-        ifAllowed(command, false, reply, (encoded, admission) -> reads.add(encoded, admission, isLinearizable, reply));
+        ifAllowed(
+                command,
+                RequestClass.OTHER,
+                reply,
+                (encoded, admission) -> reads.add(encoded, admission, isLinearizable, reply));
     }
 
     /** Passes on the encoded command with its admission, or else replies with a refusal. */
     private void ifAllowed(
             Function<DoorCaller, Bytes> command,
-            boolean keepsOrReturnsLock,
+            RequestClass requestClass,
             CompletableFuture<Bytes> reply,
             BiConsumer<Bytes, Context> execute) {
         Optional<Caller> caller = credentials.get();
@@ -257,7 +280,7 @@ final class DoorConnection implements DoorClient {
         try {
             // Renewals and releases are exempt, because a client at its limit must not lose its locks.
             if (access.limits().limitsRequests()
-                    && !keepsOrReturnsLock
+                    && requestClass.isRateLimited()
                     && !endpoint.isFromHolder(command.apply(ANYBODY))) {
                 access.limits().countRequest(() -> sender.shown.name().isEmpty() ? host() : sender.shown.name());
             }

@@ -16,12 +16,13 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.FrontDoor;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.internal.v1.DoorCommands;
 import io.holdfast.internal.v1.DoorOutcomes;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
@@ -60,10 +61,10 @@ public final class DoorEndpoint implements BindableService, CommandPath {
      */
     static final int MAX_REPLY_BYTES = 16 << 10;
 
-    /** The limit for replies as {@link ValueCommands}, which wait until the last command of their call has run. */
-    private static final long MAX_COLLECTED_BYTES = 16L << 20;
+    /** Counts the replies as {@link ValueCommands}, which wait until the last command of their call has run. */
+    private final NodeMemory memory;
 
-    private final ConnectionBuffers collected = new ConnectionBuffers(MAX_COLLECTED_BYTES);
+    private final AtomicLong lastUnnamedClient = new AtomicLong();
     private final FrontDoor door;
     private final MethodDescriptor<DoorCommands, DoorOutcomes> submit;
 
@@ -75,7 +76,13 @@ public final class DoorEndpoint implements BindableService, CommandPath {
     private final ScheduledExecutorService timer;
     private final LocalReplies localReplies = new LocalReplies();
 
-    public DoorEndpoint(FrontDoor door, ReplicatedStore store, LeaderRouter router, ScheduledExecutorService timer) {
+    public DoorEndpoint(
+            FrontDoor door,
+            ReplicatedStore store,
+            LeaderRouter router,
+            ScheduledExecutorService timer,
+            NodeMemory memory) {
+        this.memory = memory;
         String name = door.name();
         String service = SERVICE_PREFIX + Character.toUpperCase(name.charAt(0)) + name.substring(1) + "Service";
         this.door = door;
@@ -108,8 +115,8 @@ public final class DoorEndpoint implements BindableService, CommandPath {
     }
 
     @Override
-    public CompletionStage<Outcome> executeHere(Command.OnKeyspace command, Object client) {
-        return store.submit(command, client).thenApply(Answer::value);
+    public CompletionStage<Outcome> executeHere(Command.OnKeyspace command, Classification classification) {
+        return store.submit(command, classification).thenApply(Answer::value);
     }
 
     @Override
@@ -183,12 +190,14 @@ public final class DoorEndpoint implements BindableService, CommandPath {
     }
 
     @Override
-    public CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> commands) {
+    public CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> commands, Classification classification) {
         if (featureLevel() >= FeatureLevel.CLOSED_GATES) {
-            return send(commands).thenApply(TypedCommands::decodeOutcomes);
+            return send(commands, classification).thenApply(TypedCommands::decodeOutcomes);
         }
         Response<ListValue> response = new Response<>();
-        routeValues(list(commands.stream().map(ValueCommands::encode)), response);
+        Context.current()
+                .withValue(Classification.OF_CALL, () -> classification)
+                .run(() -> routeValues(list(commands.stream().map(ValueCommands::encode)), response));
         return response.value.thenApply(outcomes -> outcomes.getValuesList().stream()
                 .map(ValueCommands::decodeOutcome)
                 .toList());
@@ -209,7 +218,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
 
     private void askForIndex(CompletableFuture<Long> index, OptionalLong repeatedSinceNanos) {
         Context admission = Context.current();
-        var unused = send(List.of()).whenComplete((answer, failure) -> {
+        var unused = send(List.of(), Classification.NODE).whenComplete((answer, failure) -> {
             if (failure == null) {
                 index.complete(answer.getAppliedIndex());
                 return;
@@ -227,9 +236,15 @@ public final class DoorEndpoint implements BindableService, CommandPath {
         });
     }
 
-    private CompletionStage<DoorOutcomes> send(List<Command.OnKeyspace> commands) {
+    private CompletionStage<DoorOutcomes> send(List<Command.OnKeyspace> commands, Classification classification) {
         Response<DoorOutcomes> response = new Response<>();
-        router.routeOnStream(submit, TypedCommands.encodeCommands(commands), response, operation(commands));
+        String client = featureLevel() >= FeatureLevel.FORWARDED_CLIENTS ? classification.client() : "";
+        router.routeOnStream(
+                submit,
+                TypedCommands.encodeCommands(commands, client),
+                response,
+                classification,
+                operation(commands, classification));
         return response.value;
     }
 
@@ -255,14 +270,23 @@ public final class DoorEndpoint implements BindableService, CommandPath {
                 submit,
                 request,
                 out,
-                () -> operation(checked(
-                        () -> TypedCommands.decodeCommands(door.keyspace().id(), request))));
+                () -> operation(
+                        checked(() ->
+                                TypedCommands.decodeCommands(door.keyspace().id(), request)),
+                        request.getClient().isEmpty() ? ofUnnamedClient() : Classification.current()));
     }
 
-    private LeaderRouter.Operation<DoorOutcomes> operation(List<Command.OnKeyspace> commands) {
+    /** Released versions do not name the client. A connection has one call under way, so the call stands for it. */
+    private Classification ofUnnamedClient() {
+        Classification ofCall = Classification.current();
+        return new Classification("#" + lastUnnamedClient.incrementAndGet(), ofCall.isRenewal(), ofCall.memory());
+    }
+
+    private LeaderRouter.Operation<DoorOutcomes> operation(
+            List<Command.OnKeyspace> commands, Classification classification) {
         if (commands.isEmpty()) {
             // As a write, so that the router leaves an unknown outcome to askForIndex.
-            return LeaderRouter.Operation.write(() -> store.read(LockTable::appliedIndex)
+            return LeaderRouter.Operation.write(() -> store.read(LockTable::appliedIndex, classification)
                     .thenApply(index -> DoorOutcomes.newBuilder()
                             .setAppliedIndex(index.value())
                             .build()));
@@ -271,6 +295,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
             AtomicLong replyBytes = new AtomicLong();
             return submitAll(
                             commands,
+                            classification,
                             (command, outcome) -> command.request().isPresent()
                                             && outcome instanceof Outcome.KeyspaceReply
                                             && replyBytes.addAndGet(replyBytes(outcome)) > MAX_REPLY_BYTES
@@ -289,9 +314,13 @@ public final class DoorEndpoint implements BindableService, CommandPath {
             List<Command.OnKeyspace> commands = checked(() -> request.getValuesList().stream()
                     .map(it -> ValueCommands.decodeCommand(door.keyspace().id(), it))
                     .toList());
+            Classification classification = ofUnnamedClient();
             return LeaderRouter.Operation.write(() -> {
-                ConnectionBuffers.Account account = collected.open(() -> {});
-                return submitAll(commands, (command, outcome) -> account.hold(outcome, replyBytes(outcome)))
+                NodeMemory.Account account = memory.open(() -> {});
+                return submitAll(
+                                commands,
+                                classification,
+                                (command, outcome) -> account.hold(outcome, replyBytes(outcome)))
                         .thenApply(outcomes -> list(IntStream.range(0, outcomes.size())
                                 .mapToObj(i ->
                                         reply(commands.get(i), outcomes.get(i).take()))))
@@ -311,10 +340,11 @@ public final class DoorEndpoint implements BindableService, CommandPath {
 
     /** Executes commands in their order. The function says what is kept of each outcome until the last one has run. */
     private <T> CompletionStage<List<T>> submitAll(
-            List<Command.OnKeyspace> commands, BiFunction<Command.OnKeyspace, Outcome, T> keep) {
-        Object client = new Object(); // a connection has one call under way, so the call stands for it
+            List<Command.OnKeyspace> commands,
+            Classification classification,
+            BiFunction<Command.OnKeyspace, Outcome, T> keep) {
         List<CompletableFuture<T>> answers = commands.stream()
-                .map(command -> store.submit(command, client)
+                .map(command -> store.submit(command, classification)
                         .thenApply(answer -> keep.apply(command, answer.value()))
                         .toCompletableFuture())
                 .toList();
@@ -345,7 +375,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
         if (outcome.isEmpty()) {
             throw new NoAnswerException(
                     NoAnswerException.Why.OUTCOME_UNKNOWN,
-                    "the replies to forwarded commands have more than " + MAX_COLLECTED_BYTES + " bytes");
+                    "the replies to forwarded commands do not fit into the memory of the leader");
         }
         return ValueCommands.encode(door, command, outcome.get());
     }

@@ -5,12 +5,12 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.ClientActivity;
-import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCluster;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.DoorSetting;
 import io.holdfast.door.FrontDoor;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.door.OpenDoor;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.DoorSecurity;
@@ -22,6 +22,8 @@ import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.LimitedServerChannel;
 import io.holdfast.server.net.PortCounts;
+import io.holdfast.server.overload.Classification;
+import io.holdfast.server.overload.FairExecutor;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.tls.NodeCertificates;
 import io.netty.bootstrap.ServerBootstrap;
@@ -88,17 +90,18 @@ public final class DoorPort implements AutoCloseable {
         AccessControl access = security.access();
         ClientLimits.Port port = ClientLimits.Port.of(door);
         PortCounts counts = access.limits().counts(port);
-        ConnectionBuffers buffers = new ConnectionBuffers(config.get(ConfigKeys.maxBufferBytes(door)));
+        NodeMemory buffers = access.limits().memory().part(config.get(ConfigKeys.maxBufferBytes(door)));
         Optional<SslContext> tls = security.certificates().map(NodeCertificates::serverContext);
         int maxConnections = config.get(ConfigKeys.maxConnections(door));
-        ChannelFactory<ServerChannel> limited = () -> new LimitedServerChannel(maxConnections, port, access.limits());
+        ChannelFactory<ServerChannel> limited =
+                () -> LimitedServerChannel.create(maxConnections, port, access.limits(), tls);
         Supplier<Progress> progress = () -> progress(endpoint, access, services.cluster());
         Duration leaderWait = config.get(ConfigKeys.LEADER_WAIT);
         notifier = new DoorNotifier(door, opened, endpoint.localReplies());
         localReplies = endpoint.localReplies();
         readThread =
                 Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-" + door.name() + "-reads", true));
-        reads = new KeyspaceReads(endpoint, notifier, readThread);
+        reads = new KeyspaceReads(endpoint, notifier, new FairExecutor(readThread, System::nanoTime));
         server = new ServerBootstrap()
                 .group(threads)
                 .channelFactory(limited)
@@ -106,7 +109,6 @@ public final class DoorPort implements AutoCloseable {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel client) {
-                        tls.ifPresent(it -> client.pipeline().addLast(it.newHandler(client.alloc())));
                         CertificateName certificate = new CertificateName();
                         if (config.get(ConfigKeys.CERTIFICATES_AT_ALL_PORTS)) {
                             client.pipeline().addLast(certificate);
@@ -115,7 +117,7 @@ public final class DoorPort implements AutoCloseable {
                                 new CountedLimits(counts.account(client, buffers), counts, ClientEntry.of(client));
                         DoorConnection connection = new DoorConnection(
                                 endpoint,
-                                reads.new OfConnection(limits.buffers()),
+                                reads.new OfConnection(ClientEntry.of(client).key(), limits.buffers()),
                                 access,
                                 client.remoteAddress(),
                                 limits,
@@ -176,8 +178,8 @@ public final class DoorPort implements AutoCloseable {
                 return CompletableFuture.completedFuture(DoorEndpoint.beingUpgraded(endpoint.door()));
             }
             CompletableFuture<Bytes> reply = new CompletableFuture<>();
-            new OrderedCommands(endpoint, new Object(), ConnectionBuffers.unlimited())
-                    .submit(command, "", LeaderRouter.OWN_REQUEST, false, reply);
+            new OrderedCommands(endpoint, NodeMemory.unlimited())
+                    .submit(command, "", Classification.NODE_RENEWAL, LeaderRouter.OWN_REQUEST, false, reply);
             return reply.thenApplyAsync(Function.identity(), timer); // not on the thread that applies entries
         }
 
@@ -212,7 +214,7 @@ public final class DoorPort implements AutoCloseable {
         }
     }
 
-    private record CountedLimits(ConnectionBuffers.Account buffers, PortCounts counts, ClientActivity activity)
+    private record CountedLimits(NodeMemory.Account buffers, PortCounts counts, ClientActivity activity)
             implements ConnectionLimits {
         @Override
         public void tooLarge() {

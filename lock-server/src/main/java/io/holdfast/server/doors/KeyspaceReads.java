@@ -4,11 +4,12 @@ import io.grpc.Context;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.model.Bytes;
-import io.holdfast.door.ConnectionBuffers;
-import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.door.FrontDoor.Refusal;
+import io.holdfast.door.NodeMemory;
+import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.server.access.Admission;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.overload.FairExecutor;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,8 +20,6 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * Answers the reads of one door's clients from the state of this node, without log entries. Thread safe.
  *
  * <p>A linearizable read first asks the leader for a log index, and waits until this node has applied that. One thread
- * executes the reads, one for each connection in turn, so that expensive reads delay others little (invariant I8). No
+ * executes the reads, in the order of a fair queue, so that expensive reads delay others little (invariant I8). No
  * entry is applied during a read, so the thread pauses after a long one.
  */
 final class KeyspaceReads {
@@ -43,7 +42,7 @@ final class KeyspaceReads {
 
     private final DoorEndpoint endpoint;
     private final DoorNotifier notifier;
-    private final Executor thread;
+    private final FairExecutor thread;
     private final AtomicInteger unanswered = new AtomicInteger();
 
     // This object's lock guards the two. No other lock is taken while it is held.
@@ -60,7 +59,7 @@ final class KeyspaceReads {
     private record Read(
             Counted<Bytes> command, Context admission, boolean isLinearizable, CompletableFuture<Bytes> reply) {}
 
-    KeyspaceReads(DoorEndpoint endpoint, DoorNotifier notifier, Executor thread) {
+    KeyspaceReads(DoorEndpoint endpoint, DoorNotifier notifier, FairExecutor thread) {
         this.endpoint = endpoint;
         this.notifier = notifier;
         this.thread = thread;
@@ -119,13 +118,15 @@ final class KeyspaceReads {
 
     /** The reads of one connection, which are answered in their order. */
     final class OfConnection {
-        private final ConnectionBuffers.Account buffers;
+        private final String client;
+        private final NodeMemory.Account buffers;
 
         // This object's lock guards the two.
         private final Deque<Read> waiting = new ArrayDeque<>(2);
         private boolean isWorking;
 
-        OfConnection(ConnectionBuffers.Account buffers) {
+        OfConnection(String client, NodeMemory.Account buffers) {
+            this.client = client;
             this.buffers = buffers;
         }
 
@@ -155,32 +156,30 @@ final class KeyspaceReads {
                 return;
             }
             if (reads.stream().noneMatch(Read::isLinearizable)) {
-                takeTurn(reads, true);
+                answerAll(reads, true);
                 return;
             }
             reads.getLast().admission.run(() -> {
                 var unused = endpoint.readIndex()
                         .thenCompose(KeyspaceReads.this::applied)
-                        .whenComplete((isApplied, failure) -> takeTurn(reads, failure == null && isApplied));
+                        .whenComplete((isApplied, failure) -> answerAll(reads, failure == null && isApplied));
             });
         }
 
-        private void takeTurn(Deque<Read> reads, boolean isUpToDate) {
-            try {
-                thread.execute(() -> {
-                    do {
-                        answer(reads.remove(), isUpToDate);
-                    } while (buffers.isClosed() && !reads.isEmpty());
-                    pauseAfterLongRead();
-                    if (reads.isEmpty()) {
-                        startNext();
-                    } else {
-                        takeTurn(reads, isUpToDate);
-                    }
-                });
-            } catch (RejectedExecutionException e) {
-                // The port is closed, and so are its connections.
-            }
+        private void answerAll(Deque<Read> reads, boolean isUpToDate) {
+            // Commands with the same length usually are the same query.
+            int kind = reads.element().command.get().map(Bytes::length).orElse(0);
+            thread.execute(client, kind, () -> {
+                do {
+                    answer(reads.remove(), isUpToDate);
+                } while (buffers.isClosed() && !reads.isEmpty());
+                if (reads.isEmpty()) {
+                    startNext();
+                } else {
+                    answerAll(reads, isUpToDate);
+                }
+                pauseAfterLongRead();
+            });
         }
 
         private void answer(Read read, boolean isUpToDate) {

@@ -6,9 +6,10 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
-import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.FrontDoor.Refusal;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.ErrorReason;
 import java.security.SecureRandom;
@@ -22,6 +23,7 @@ import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If this node leads, it gets each command at once, so that all commands that a client has sent share a log entry.
  * Otherwise they are sent to the leader, and later ones wait until it has answered. They are then sent together.
+ *
+ * <p>Renewals wait in another queue than other commands, so the two are never under way together. A renewal behind an
+ * unanswered command of another kind counts as such a command.
  *
  * <p>A command with an unknown outcome is repeated with its request id. If the store has already executed it, the reply
  * comes from {@link LocalReplies}. If the outcome stays unknown, no further commands are submitted: the connection is
@@ -51,8 +56,7 @@ final class OrderedCommands {
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final CommandPath path;
-    private final Object client;
-    private final ConnectionBuffers.Account buffers;
+    private final NodeMemory.Account buffers;
 
     // Guards the fields below, and those of each Pending.
     private final ReentrantLock lock = new ReentrantLock();
@@ -63,9 +67,14 @@ final class OrderedCommands {
     // A request id has 128 random bits, plus the number of its command.
     private final RequestId firstId = new RequestId(RANDOM.nextLong(), RANDOM.nextLong());
     private final ForwardDelay delay;
+
+    /** The commands without a reply that do not travel as renewals. */
+    private final AtomicInteger unansweredOthers = new AtomicInteger();
+
     private long lastNumber;
     private long lastExecutedHere;
     private int underWayHere;
+    private boolean areRenewalsHere;
     private boolean isSending;
     private boolean isBroken;
 
@@ -73,6 +82,7 @@ final class OrderedCommands {
         final long number;
         final Bytes command;
         final String origin;
+        final Classification classification;
         final Context context;
         final boolean isInLogOrder;
         final CompletableFuture<Bytes> reply;
@@ -92,6 +102,7 @@ final class OrderedCommands {
                 long number,
                 Bytes command,
                 String origin,
+                Classification classification,
                 Context context,
                 boolean isInLogOrder,
                 CompletableFuture<Bytes> reply) {
@@ -99,6 +110,7 @@ final class OrderedCommands {
             this.number = number;
             this.command = command;
             this.origin = origin;
+            this.classification = classification;
             this.context = context;
             this.isInLogOrder = isInLogOrder;
         }
@@ -107,13 +119,11 @@ final class OrderedCommands {
     /**
      * Creates it for a new connection.
      *
-     * @param client stands for the connection, which takes turns with others under overload
      * @param buffers counts the replies that wait for the connection
      */
-    OrderedCommands(CommandPath path, Object client, ConnectionBuffers.Account buffers) {
+    OrderedCommands(CommandPath path, NodeMemory.Account buffers) {
         this.buffers = buffers;
         this.path = path;
-        this.client = client;
         this.delay = new ForwardDelay(path, this::sendNext);
     }
 
@@ -121,26 +131,38 @@ final class OrderedCommands {
      * Submits a command, see {@link io.holdfast.door.DoorClient#submit}.
      *
      * @param origin see {@link Command.OnKeyspace}
+     * @param classification what the port has decided
      * @param context the context in which it is sent to the leader
      * @param isInLogOrder see {@link io.holdfast.door.DoorClient#replyInLogOrder}
      */
-    void submit(Bytes encoded, String origin, Context context, boolean isInLogOrder, CompletableFuture<Bytes> reply) {
+    void submit(
+            Bytes encoded,
+            String origin,
+            Classification classification,
+            Context context,
+            boolean isInLogOrder,
+            CompletableFuture<Bytes> reply) {
         Pending pending;
         CompletionStage<Outcome> answer = null;
         lock.lock();
         try {
-            pending = new Pending(++lastNumber, encoded, origin, context, isInLogOrder, reply);
+            boolean isRenewal = classification.isRenewal() && unansweredOthers.get() == 0;
+            unansweredOthers.addAndGet(isRenewal ? 0 : 1);
+            Classification inOrder = new Classification(classification.client(), isRenewal, classification.memory());
+            pending = new Pending(++lastNumber, encoded, origin, inOrder, context, isInLogOrder, reply);
             delay.submitted();
             // Register this listener first. Otherwise this thread could run the door's listener, out of log order.
             var unused = reply.whenComplete((any, failure) -> {
+                unansweredOthers.addAndGet(isRenewal ? 0 : -1);
                 delay.replied();
                 pending.cancelWait.run();
             });
-            if (isBroken || isSending || !waiting.isEmpty()) {
+            if (isBroken || isSending || !waiting.isEmpty() || (underWayHere > 0 && areRenewalsHere != isRenewal)) {
                 waiting.add(pending);
             } else {
+                areRenewalsHere = isRenewal;
                 // With the lock, so that commands stay in their order.
-                answer = path.executeHere(attempt(pending, underWayHere++ > 0), client);
+                answer = path.executeHere(attempt(pending, underWayHere++ > 0), inOrder);
             }
         } finally {
             lock.unlock();
@@ -279,7 +301,8 @@ final class OrderedCommands {
         Context context = batch.getFirst().context;
         Context before = context.attach();
         try {
-            var unused = path.execute(commands).whenComplete((outcomes, failure) -> ended(batch, outcomes, failure));
+            var unused = path.execute(commands, batch.getLast().classification)
+                    .whenComplete((outcomes, failure) -> ended(batch, outcomes, failure));
         } finally {
             context.detach(before);
         }
@@ -293,6 +316,8 @@ final class OrderedCommands {
             if (!batch.isEmpty()
                     && (bytes > MAX_BATCH_BYTES
                             || next.context != batch.getLast().context
+                            || next.classification.isRenewal()
+                                    != batch.getLast().classification.isRenewal()
                             || next.number != batch.getLast().number + 1)) {
                 return;
             }

@@ -17,8 +17,8 @@ import java.util.Optional;
 final class TypedCommands {
     private TypedCommands() {}
 
-    static DoorCommands encodeCommands(List<Command.OnKeyspace> commands) {
-        DoorCommands.Builder message = DoorCommands.newBuilder();
+    static DoorCommands encodeCommands(List<Command.OnKeyspace> commands, String client) {
+        DoorCommands.Builder message = DoorCommands.newBuilder().setClient(client);
         for (Command.OnKeyspace command : commands) {
             DoorCommands.Item.Builder item = DoorCommands.Item.newBuilder()
                     .setCommand(encode(command.command()))

@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.util.zip.GZIPInputStream;
 
 /**
- * Decompresses requests, but not to a large multiple of their size. Connections take turns by the bytes that they send,
+ * Decompresses requests, but not to a large multiple of their size. A time slice is limited by the bytes that are read,
  * and gzip could put a thousand times the work into them (invariant I8).
  */
 final class BoundedGzip implements Decompressor {

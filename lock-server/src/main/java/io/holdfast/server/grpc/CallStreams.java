@@ -17,9 +17,9 @@ import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.holdfast.door.ConnectionBuffers.Counted;
+import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.server.api.LocalCall;
-import io.holdfast.server.net.ClientConnectionMemory;
+import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.CallAnswers;
 import io.holdfast.v1.CallServiceGrpc;
@@ -48,8 +48,8 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
      */
     private static final int MAX_COLLECTED_BYTES = 32 << 10;
 
-    /** A message can have tens of thousands of calls. After this many, other connections have their turn. */
-    static final int CALLS_PER_TURN = 64;
+    /** A message can have tens of thousands of calls. One time slice starts this many. */
+    static final int CALLS_PER_SLICE = 64;
 
     /** What a call that has not started needs besides its bytes. */
     private static final int UNSTARTED_CALL_BYTES = 128;
@@ -136,9 +136,9 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
                     call.cancel();
                 }
             }
-            ClientConnectionMemory memory = connection.get(ClientConnectionMemory.KEY);
-            Executor nextTurn = connection.get(GrpcConnections.NEXT_TURN);
-            if (message.getCallsCount() <= CALLS_PER_TURN || memory == null || nextTurn == null) {
+            ConnectionMemory memory = connection.get(ConnectionMemory.KEY);
+            Executor nextSlice = connection.get(GrpcConnections.NEXT_SLICE);
+            if (message.getCallsCount() <= CALLS_PER_SLICE || memory == null || nextSlice == null) {
                 message.getCallsList().forEach(this::start);
                 endMessage();
                 return;
@@ -147,19 +147,19 @@ final class CallStreams extends CallServiceGrpc.CallServiceImplBase {
                 isStarting = true;
             }
             long bytes = message.getSerializedSize() + (long) UNSTARTED_CALL_BYTES * message.getCallsCount();
-            startInTurns(memory.answers().hold(message.getCallsList(), bytes), 0, nextTurn);
+            startInSlices(memory.buffers().hold(message.getCallsList(), bytes), 0, nextSlice);
         }
 
-        private void startInTurns(Counted<List<Calls.Call>> message, int first, Executor nextTurn) {
+        private void startInSlices(Counted<List<Calls.Call>> message, int first, Executor nextSlice) {
             List<Calls.Call> all = message.get().orElse(null);
             if (all == null || hasEnded()) {
                 message.free(); // the connection or the stream is closed
                 return;
             }
-            int end = Math.min(all.size(), first + CALLS_PER_TURN);
+            int end = Math.min(all.size(), first + CALLS_PER_SLICE);
             all.subList(first, end).forEach(this::start);
             if (end < all.size()) {
-                nextTurn.execute(() -> startInTurns(message, end, nextTurn));
+                nextSlice.execute(() -> startInSlices(message, end, nextSlice));
             } else {
                 message.free();
                 endMessage();

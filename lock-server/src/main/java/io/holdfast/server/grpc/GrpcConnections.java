@@ -3,10 +3,10 @@ package io.holdfast.server.grpc;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
-import io.holdfast.door.ConnectionBuffers;
-import io.holdfast.door.OutputTurns;
-import io.holdfast.server.net.ClientConnectionMemory;
+import io.holdfast.door.NodeMemory;
+import io.holdfast.door.TimeSlices;
 import io.holdfast.server.net.ClientEntry;
+import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.server.net.PortCounts;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
@@ -14,43 +14,40 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import java.net.SocketAddress;
-import java.util.Map;
+import io.netty.handler.ssl.SslHandler;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives each connection of the gRPC port its {@link ClientConnectionMemory}. gRPC cannot close a connection or drop its
- * unsent responses, so this finds the channel of Netty by its addresses. Thread safe.
+ * Gives each connection of the gRPC port its {@link ConnectionMemory}, and its TLS session. gRPC does not show the
+ * channel of Netty, so this class remembers which one its thread is reading. Thread safe.
  */
 final class GrpcConnections extends ServerTransportFilter {
-    /** Starts further calls of a connection, in turns with the other connections. */
-    static final Attributes.Key<Executor> NEXT_TURN = Attributes.Key.create("holdfast-next-turn");
+    /** Starts further calls of a connection in a later time slice. */
+    static final Attributes.Key<Executor> NEXT_SLICE = Attributes.Key.create("holdfast-next-slice");
 
     /** More than at other ports, because the messages are encoded already and can share a write. */
-    private static final int EVENT_MESSAGES_PER_PASS = 64;
+    private static final int EVENT_MESSAGES_PER_ITERATION = 64;
 
-    private static final ThreadLocal<ConnectionBuffers.@Nullable Account> READING = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable Reading> READING = new ThreadLocal<>();
 
-    private final ConnectionBuffers answers;
+    private final NodeMemory memory;
     private final PortCounts counts;
-    private final OutputTurns callTurns = new OutputTurns(1);
-    private final OutputTurns eventTurns = new OutputTurns(EVENT_MESSAGES_PER_PASS);
-    private final Map<Ends, Attributes> accepted = new ConcurrentHashMap<>();
+    private final TimeSlices callSlices = new TimeSlices(1);
+    private final TimeSlices eventSlices = new TimeSlices(EVENT_MESSAGES_PER_ITERATION);
 
-    private record Ends(
-            @Nullable SocketAddress local, @Nullable SocketAddress remote) {}
+    private record Reading(Channel client, NodeMemory.Account account) {}
 
-    GrpcConnections(ConnectionBuffers answers, PortCounts counts) {
-        this.answers = answers;
+    GrpcConnections(NodeMemory memory, PortCounts counts) {
+        this.memory = memory;
         this.counts = counts;
     }
 
     /** {@return the account of the connection that this thread is reading} gRPC names it only for known methods. */
-    static ConnectionBuffers.Account accountOfPresentRead() {
-        return Objects.requireNonNullElseGet(READING.get(), ConnectionBuffers::unlimited);
+    static NodeMemory.Account accountOfPresentRead() {
+        Reading reading = READING.get();
+        return reading == null ? NodeMemory.unlimited() : reading.account;
     }
 
     /** {@return the socket, whose connections now get accounts} */
@@ -59,16 +56,7 @@ final class GrpcConnections extends ServerTransportFilter {
             @Override
             public void channelRead(ChannelHandlerContext context, Object connection) {
                 Channel client = (Channel) connection;
-                Ends ends = new Ends(client.localAddress(), client.remoteAddress());
-                ConnectionBuffers.Account account = counts.account(client, answers);
-                client.pipeline().addFirst(new OutsideCalls(account));
-                Attributes attributes = Attributes.newBuilder()
-                        .set(ClientConnectionMemory.KEY, new ClientConnectionMemory(account, eventTurns.on(client)))
-                        .set(NEXT_TURN, callTurns.on(client))
-                        .set(ClientEntry.OF_CALL, ClientEntry.of(client))
-                        .build();
-                accepted.put(ends, attributes);
-                var unused = client.closeFuture().addListener(closed -> accepted.remove(ends, attributes));
+                client.pipeline().addLast(new OutsideCalls(counts.account(client, memory)));
                 context.fireChannelRead(connection);
             }
         });
@@ -83,24 +71,24 @@ final class GrpcConnections extends ServerTransportFilter {
         /** Flow control keeps responses below this, and their calls count them. */
         private static final int USUAL_BYTES = 128 << 10;
 
-        private final ConnectionBuffers.Account account;
+        private final NodeMemory.Account account;
         private long counted;
         private boolean hasHttp2;
 
-        OutsideCalls(ConnectionBuffers.Account account) {
+        OutsideCalls(NodeMemory.Account account) {
             this.account = account;
         }
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object bytes) {
-            READING.set(account);
+            READING.set(new Reading(context.channel(), account));
             try {
                 context.fireChannelRead(bytes);
             } finally {
                 READING.remove();
             }
             if (!hasHttp2) {
-                // gRPC adds its handler after the first bytes, or after the handshake of TLS.
+                // gRPC adds its handler when the connection is active.
                 ChannelHandlerContext http2 = context.pipeline().context(Http2ConnectionHandler.class);
                 if (http2 != null) {
                     hasHttp2 = true;
@@ -128,13 +116,20 @@ final class GrpcConnections extends ServerTransportFilter {
         }
     }
 
+    /** gRPC calls this while it reads the first frame, so after the handshake of TLS. */
     @Override
     public Attributes transportReady(Attributes connection) {
-        Attributes added = accepted.get(new Ends(
-                connection.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
-        return added == null
-                ? connection // it is closed already
-                : connection.toBuilder().setAll(added).build();
+        Reading reading = Objects.requireNonNull(READING.get());
+        Channel client = reading.client;
+        Attributes.Builder attributes = connection.toBuilder()
+                .set(ConnectionMemory.KEY, new ConnectionMemory(reading.account, eventSlices.on(client)))
+                .set(NEXT_SLICE, callSlices.on(client))
+                .set(ClientEntry.OF_CALL, ClientEntry.of(client));
+        SslHandler tls = client.pipeline().get(SslHandler.class);
+        if (tls != null) {
+            attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls.engine().getSession());
+        }
+        return attributes.build();
     }
 
     /**

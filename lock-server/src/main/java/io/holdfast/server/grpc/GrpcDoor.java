@@ -10,7 +10,6 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
-import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.FrontDoor;
 import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.DoorSecurity;
@@ -25,14 +24,18 @@ import io.holdfast.server.doors.DoorEndpoint;
 import io.holdfast.server.doors.DoorMembers;
 import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.net.DeferringServerChannel;
+import io.holdfast.server.net.LimitedServerChannel;
 import io.holdfast.server.net.PortCounts;
+import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.ForwardConnections;
+import io.holdfast.server.routing.ForwardRoute;
 import io.holdfast.server.routing.LeaderPath;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.server.routing.NodeSupport;
 import io.holdfast.server.routing.PeerForwarder;
+import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.server.watch.WatchHub;
 import io.holdfast.v1.CallServiceGrpc;
 import io.holdfast.v1.ClusterServiceGrpc;
@@ -42,12 +45,14 @@ import io.holdfast.v1.SessionServiceGrpc;
 import io.holdfast.v1.WatchServiceGrpc;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -74,6 +79,10 @@ public final class GrpcDoor {
     private static final java.util.logging.Logger TRANSPORT_LOG =
             java.util.logging.Logger.getLogger("io.grpc.netty.NettyServerStream");
 
+    /** Logs each attempt to resolve the name of a member that is down. The health of the node reports that once. */
+    private static final java.util.logging.Logger CHANNEL_LOG =
+            java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
+
     private static final List<String> HEALTH_NAMES = List.of(
             HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
             LockServiceGrpc.SERVICE_NAME,
@@ -86,9 +95,6 @@ public final class GrpcDoor {
     /** gRPC itself refuses larger messages, with its own error. Smaller ones get our error, which names the limit. */
     private static final int MAX_TRANSPORT_BYTES = 8 << 20;
 
-    /** A client has this time for its first byte, and again for the rest of the handshake. */
-    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
-
     /**
      * Maximum size of the commands that another node forwards for a door. One command can exceed the limit for clients.
      */
@@ -98,9 +104,6 @@ public final class GrpcDoor {
     private static final int MAX_STANDARD_BYTES = 4 << 10;
 
     private static final int MAX_HEADER_BYTES = 16 << 10;
-
-    /** Room for the largest responses, also if the limit for calls is small. */
-    private static final long MIN_ANSWER_BYTES = 16L << 20;
 
     static final int READ_THREADS = 2;
     private static final int MAX_WAITING_READS = 1_024;
@@ -114,7 +117,7 @@ public final class GrpcDoor {
 
     /** All ports use the connections to the leader, so busy clients of this port must not delay these. */
     private final EventLoopGroup forwardThreads =
-            new NioEventLoopGroup(0, new DefaultThreadFactory("holdfast-forward"));
+            new NioEventLoopGroup(ForwardRoute.values().length, new DefaultThreadFactory("holdfast-forward"));
 
     private final ThreadPoolExecutor readThreads = threads("holdfast-read", READ_THREADS, MAX_WAITING_READS);
     private final ThreadPoolExecutor afterWriteThread =
@@ -126,8 +129,7 @@ public final class GrpcDoor {
     private final DoorMembers doorMembers;
     private final List<ServerServiceDefinition> localServices;
     private final CallStreams callStreams;
-    private final CallMemory callMemory;
-    private final ConnectionBuffers answers;
+    private final RequestMemory requestMemory;
     private final Server server;
 
     /**
@@ -160,6 +162,7 @@ public final class GrpcDoor {
             DoorSecurity security,
             List<FrontDoor> doors) {
         TRANSPORT_LOG.setLevel(Level.OFF);
+        CHANNEL_LOG.setLevel(Level.SEVERE);
         peers = new PeerForwarder(
                 identity.nodeId(),
                 cluster,
@@ -184,15 +187,17 @@ public final class GrpcDoor {
                 watchers,
                 access.limits().registry(),
                 onTooLarge);
-        callMemory = new CallMemory(config.maxCallBytes(), access::isForwarded);
-        answers = new ConnectionBuffers(Math.max(MIN_ANSWER_BYTES, config.maxCallBytes()));
-        GrpcConnections connections = new GrpcConnections(answers, counts);
+        requestMemory = access.limits().requestMemory();
+        CallMemory callMemory = new CallMemory(requestMemory, access::isForwarded);
+        GrpcConnections connections = new GrpcConnections(access.limits().memory(), counts);
+        Optional<SslContext> tls = security.certificates().map(NodeCertificates::grpcServerContext);
         UnaryOperator<ServerServiceDefinition> guard = service -> ServerInterceptors.intercept(
                 access.secure(ServerInterceptors.intercept(service, CallRecords.identifying(access))),
                 callMemory,
                 CallRecords.counting(access));
         doorEndpoints = doors.stream()
-                .map(it -> new DoorEndpoint(it, store, router, timer))
+                .map(it -> new DoorEndpoint(
+                        it, store, router, timer, access.limits().memory()))
                 .toList();
         doorMembers = new DoorMembers(identity.nodeId(), cluster, store, router);
         List<ServerServiceDefinition> secured = Stream.concat(
@@ -207,8 +212,8 @@ public final class GrpcDoor {
         callStreams = new CallStreams(localServices, config.maxCallsPerConnection(), answerThread);
 
         NettyServerBuilder builder = NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
-                .channelFactory(() -> connections.acceptFrom(new DeferringServerChannel(
-                        config.maxConnections(), ClientLimits.Port.CLIENT, access.limits(), HANDSHAKE_TIMEOUT)))
+                .channelFactory(() -> connections.acceptFrom(LimitedServerChannel.create(
+                        config.maxConnections(), ClientLimits.Port.CLIENT, access.limits(), tls)))
                 .bossEventLoopGroup(acceptThread)
                 .workerEventLoopGroup(ioThreads)
                 .directExecutor()
@@ -218,7 +223,7 @@ public final class GrpcDoor {
                 .maxInboundMetadataSize(MAX_HEADER_BYTES)
                 .maxConcurrentCallsPerConnection(config.maxCallsPerConnection())
                 // Close connections whose client is gone or never finishes the handshake.
-                .handshakeTimeout(HANDSHAKE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .handshakeTimeout(DeferringServerChannel.HANDSHAKE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .addTransportFilter(connections)
                 .keepAliveTime(30, TimeUnit.SECONDS)
                 .keepAliveTimeout(10, TimeUnit.SECONDS)
@@ -237,7 +242,6 @@ public final class GrpcDoor {
                 guard.apply(StrictRequests.parse(callStreams.service(), MAX_TRANSPORT_BYTES, onTooLarge))));
         // The last interceptor is the outermost one, so the metrics include refused calls.
         builder.intercept(peers.recognizer());
-        security.secure(builder);
         builder.intercept(new StrictRequests());
         builder.intercept(metrics);
         server = builder.build();
@@ -275,7 +279,7 @@ public final class GrpcDoor {
 
     /** {@return the memory of the requests and responses under way} */
     public long callBytes() {
-        return callMemory.usedBytes() + answers.bytes();
+        return requestMemory.usedBytes();
     }
 
     /** {@return the port on which it listens} */
@@ -307,6 +311,11 @@ public final class GrpcDoor {
      */
     public void followLeader(Cluster.Member leader) {
         peers.followLeader(leader);
+    }
+
+    /** Keeps connections to all members open. Must be called regularly, by one thread at a time. */
+    public void keepConnections(List<Cluster.Member> members) {
+        peers.keepConnections(members);
     }
 
     /**

@@ -34,8 +34,8 @@ import java.util.concurrent.Executors;
  */
 public final class InMemoryDoor {
     private static final String NODE = "memory";
-    private static final GrpcConfig GRPC = new GrpcConfig(
-            1 << 20, 1_000, 1_000, Duration.ZERO, Duration.ofSeconds(10), 1_000, 10_000, GrpcConfig.USUAL_CALL_BYTES);
+    private static final GrpcConfig GRPC =
+            new GrpcConfig(1 << 20, 1_000, 1_000, Duration.ZERO, Duration.ofSeconds(10), 1_000, 10_000);
 
     private InMemoryDoor() {}
 

@@ -5,8 +5,8 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import io.holdfast.door.ConnectionBuffers;
-import io.holdfast.door.ConnectionBuffers.Counted;
+import io.holdfast.door.NodeMemory;
+import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.server.api.LocalCall;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.FullHttpResponse;
@@ -101,7 +101,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
         private final Optional<String> idempotencyKey;
         private final Function<Message, Optional<ProblemDetails>> refusal;
         private final Executor workers;
-        private final ConnectionBuffers.Account answers;
+        private final NodeMemory.Account answers;
         private Optional<Message> response = Optional.empty();
 
         Single(
@@ -115,7 +115,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
             this.idempotencyKey = idempotencyKey;
             this.refusal = refusal;
             this.workers = workers;
-            this.answers = client.attr(HttpConnection.MEMORY).get().answers();
+            this.answers = client.attr(HttpConnection.MEMORY).get().buffers();
         }
 
         @Override
@@ -129,7 +129,6 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
                 respond(HttpConnection.response(error.get()));
                 return;
             }
-            connection.succeeded();
             Message message = response.orElseThrow();
             if (message.getSerializedSize() <= MessageJson.MAX_QUICK_BYTES) {
                 respond(response(message));

@@ -10,13 +10,15 @@ import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.StatusRuntimeException;
+import io.holdfast.door.NodeMemory;
+import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.http.StaticFiles.StaticFile;
 import io.holdfast.server.metrics.StatusPages;
-import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.server.net.PortCounts;
 import io.holdfast.server.tls.NodeCertificates;
 import io.holdfast.v1.ClusterServiceGrpc;
@@ -69,7 +71,6 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -79,7 +80,7 @@ import org.slf4j.LoggerFactory;
 /** Answers the requests of one connection, one after the other. Used only by the thread of the connection. */
 @SuppressWarnings("FutureReturnValueIgnored") // the connection closes after a failed write, and channelInactive reacts
 final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> {
-    static final AttributeKey<ClientConnectionMemory> MEMORY = AttributeKey.valueOf("holdfast-memory");
+    static final AttributeKey<ConnectionMemory> MEMORY = AttributeKey.valueOf("holdfast-memory");
 
     private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
 
@@ -88,11 +89,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     /** The heap of a decoded request that waits, without its bytes. */
     private static final int REQUEST_BYTES = 1 << 10;
 
-    /** Each connection has room for a renewal, whatever the others send (invariant I8). */
-    private static final int ALWAYS_HELD_BYTES = 4 << 10;
-
-    /** A connection that has had a successful answer can use a reserve for a request of this size. */
-    private static final int MAX_BYTES_IN_RESERVE = 128 << 10;
+    /** Requests up to this size are never refused while they arrive, because they can be lists of renewals. */
+    private static final int MAX_RENEWALS_BYTES = 128 << 10;
 
     /** How long a request can wait for a lock or for events after the client has closed its sending side. */
     private static final int HALF_CLOSED_MILLIS = 500;
@@ -129,11 +127,6 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     /** The part of {@link #heldBytes} that belongs to a request that is not complete. */
     private int partBytes;
-
-    /** Whether another thread has a request body. The body counts as held until then, even if the client has gone. */
-    private boolean isParsing;
-
-    private boolean hasSucceeded;
 
     /** Size of the requests that have arrived and are not answered yet. */
     private int heldBytes;
@@ -177,21 +170,18 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         startTimeout();
     }
 
-    /** Reports that the API has executed a request. Unlike a status page, that can need credentials. */
-    void succeeded() {
-        hasSucceeded = true;
+    private NodeMemory.Account buffers() {
+        return client().channel().attr(MEMORY).get().buffers();
     }
 
     private void hold(int bytes) {
         heldBytes += bytes;
-        // A client that abandons its requests must not keep out the lists of renewals of others (invariant I8).
-        long reserve = hasSucceeded && heldBytes <= MAX_BYTES_IN_RESERVE ? site.maxHeldBytes() / 4 : 0;
-        if (site.heldBytes().addAndGet(bytes) > site.maxHeldBytes() + reserve && heldBytes > ALWAYS_HELD_BYTES) {
+        buffers().add(bytes);
+        if (heldBytes > MAX_RENEWALS_BYTES && buffers().exceedsFairShare()) {
             refuseAndClose(new ProblemDetails(
                     HttpResponseStatus.SERVICE_UNAVAILABLE,
                     ErrorReason.OVERLOADED.name(),
-                    "the requests that this node is receiving have more than " + site.maxHeldBytes()
-                            + " bytes together; try again later",
+                    "requests and responses under way fill the memory that this node has for them; try again later",
                     false,
                     true,
                     List.of(),
@@ -378,30 +368,32 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             return;
         }
         byte[] body = ByteBufUtil.getBytes(request.content());
-        Supplier<RequestForm> parse = () -> {
-            RequestForm form = MessageJson.read(route.request(), body);
-            form.readQueryOfPost(uri.rawQuery());
-            return form;
-        };
         if (body.length <= MessageJson.MAX_QUICK_BYTES) {
-            start(request.headers(), route, parse.get());
+            start(request.headers(), route, parse(route, body, uri));
         } else {
-            parseAndStart(request.headers(), route, body.length, parse);
+            parseAndStart(request.headers(), route, body, uri);
         }
     }
 
+    private static RequestForm parse(HttpRoute route, byte[] body, QueryStringDecoder uri) {
+        RequestForm form = MessageJson.read(route.request(), body);
+        form.readQueryOfPost(uri.rawQuery());
+        return form;
+    }
+
     /** Parses a large body on another thread, so that the other connections of this thread do not wait for it. */
-    private void parseAndStart(HttpHeaders headers, HttpRoute route, int bytes, Supplier<RequestForm> parse) {
-        CompletableFuture<RequestForm> parsed = site.largeBodies().parse(bytes, parse);
-        isParsing = true;
+    private void parseAndStart(HttpHeaders headers, HttpRoute route, byte[] body, QueryStringDecoder uri) {
+        Counted<byte[]> waiting = buffers().hold(body, 0); // it counts already, and is dropped with the connection
+        String client = ClientEntry.of(client().channel()).key();
+        int sizeClass = Integer.highestOneBit(body.length);
+        CompletableFuture<Optional<RequestForm>> parsed = CompletableFuture.supplyAsync(
+                () -> waiting.take().map(it -> parse(route, it, uri)),
+                task -> site.largeBodies().execute(client, sizeClass, task));
         parsed.whenComplete((message, failure) -> run(() -> {
-            isParsing = false;
-            if (!client().channel().isActive()) {
-                releaseBytes();
-                return;
-            }
             try {
-                start(headers, route, parsed.join());
+                if (client().channel().isActive()) {
+                    parsed.join().ifPresent(form -> start(headers, route, form));
+                }
             } catch (RuntimeException e) {
                 respond(problem(e, route.path()));
             }
@@ -493,7 +485,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         Attributes.Builder attributes = Attributes.newBuilder()
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, client.remoteAddress())
                 .set(ClientEntry.OF_CALL, ClientEntry.of(client))
-                .set(ClientConnectionMemory.KEY, client.attr(MEMORY).get());
+                .set(ConnectionMemory.KEY, client.attr(MEMORY).get());
         SSLSession tls = tls(client);
         return (tls == null ? attributes : attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls)).build();
     }
@@ -658,12 +650,6 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         }
     }
 
-    private void releaseBytes() {
-        site.heldBytes().addAndGet(-heldBytes);
-        heldBytes = 0;
-        partBytes = 0;
-    }
-
     private void closeAfterWriting() {
         client().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
     }
@@ -678,7 +664,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         FullHttpRequest request = next.poll();
         if (request == null) {
             isBusy = false;
-            site.heldBytes().addAndGet(partBytes - heldBytes);
+            buffers().add(partBytes - heldBytes);
             heldBytes = partBytes;
             if (isInputClosed) {
                 closeAfterWriting();
@@ -718,9 +704,6 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         next.forEach(FullHttpRequest::release);
         next.clear();
         stopTimeout();
-        if (!isParsing) {
-            releaseBytes();
-        }
     }
 
     /** Closes a connection that nobody uses, or on which nothing more arrives. */

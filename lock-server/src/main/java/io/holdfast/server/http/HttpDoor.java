@@ -1,14 +1,16 @@
 package io.holdfast.server.http;
 
 import io.grpc.ServerServiceDefinition;
-import io.holdfast.door.ConnectionBuffers;
-import io.holdfast.door.OutputTurns;
+import io.holdfast.door.NodeMemory;
+import io.holdfast.door.TimeSlices;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.metrics.StatusPages;
-import io.holdfast.server.net.ClientConnectionMemory;
 import io.holdfast.server.net.ClientLimits;
+import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.server.net.LimitedServerChannel;
+import io.holdfast.server.overload.FairExecutor;
+import io.holdfast.server.tls.NodeCertificates;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -41,7 +43,6 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** The HTTP server of a node. Nothing blocks its threads, and a request that waits for a lock needs none. */
@@ -49,21 +50,12 @@ public final class HttpDoor implements AutoCloseable {
     static final int MAX_LINE_BYTES = 8 << 10;
     static final int MAX_HEADER_BYTES = 16 << 10;
 
-    /** The limit for the answers that clients have not read yet. */
-    private static final long MAX_BUFFER_BYTES = 32L << 20;
-
     private static final int THREADS = 2;
-
-    /**
-     * All requests that have not been answered yet must fit into the memory of this many requests of the maximum size,
-     * and into 32 MiB.
-     */
-    private static final int MAX_LARGE_REQUESTS = 64;
 
     private static final int IDLE_SECONDS = 75;
 
-    /** Write timeout: the connection of a client that reads nothing for this time is closed. */
-    private static final int READ_SECONDS = 60;
+    /** The connection of a client that reads nothing for this time is closed. */
+    private static final int WRITE_TIMEOUT_SECONDS = 60;
 
     private final EventLoopGroup threads;
     private final List<ExecutorService> executors;
@@ -102,16 +94,6 @@ public final class HttpDoor implements AutoCloseable {
     public static HttpDoor start(
             Options options, List<ServerServiceDefinition> services, StatusPages statusPages, DoorSecurity security)
             throws IOException {
-        return start(options, services, statusPages, security, new ConnectionBuffers(MAX_BUFFER_BYTES));
-    }
-
-    static HttpDoor start(
-            Options options,
-            List<ServerServiceDefinition> services,
-            StatusPages statusPages,
-            DoorSecurity security,
-            ConnectionBuffers unsent)
-            throws IOException {
         EventLoopGroup threads = new NioEventLoopGroup(THREADS, new DefaultThreadFactory("holdfast-http", true));
         ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor();
         ExecutorService largeBodyParser =
@@ -123,26 +105,23 @@ public final class HttpDoor implements AutoCloseable {
                 statusPages,
                 security,
                 workers,
-                new LargeBodies(largeBodyParser),
-                Math.min(
-                        MAX_LARGE_REQUESTS * (long) options.maxRequestBytes(),
-                        Math.max(MAX_BUFFER_BYTES, 2L * options.maxRequestBytes())),
-                new AtomicLong(),
+                new FairExecutor(largeBodyParser, System::nanoTime),
                 new EventTexts(),
-                new OutputTurns(4));
+                new TimeSlices(4));
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(threads)
-                .channelFactory(() -> new LimitedServerChannel(
+                .channelFactory(() -> LimitedServerChannel.create(
                         options.maxConnections(),
                         ClientLimits.Port.HTTP,
-                        security.access().limits()))
+                        security.access().limits(),
+                        security.certificates().map(NodeCertificates::httpServerContext)))
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel client) {
-                        addHandlers(client, site, options, unsent);
+                        addHandlers(client, site, options);
                     }
                 });
         ChannelFuture bound = bootstrap
@@ -157,18 +136,16 @@ public final class HttpDoor implements AutoCloseable {
         return new HttpDoor(threads, executors, bound.channel());
     }
 
-    private static void addHandlers(Channel client, HttpSite site, Options options, ConnectionBuffers unsent) {
+    private static void addHandlers(Channel client, HttpSite site, Options options) {
         HttpConnection connection = new HttpConnection(site, options.requestTimeout());
-        ConnectionBuffers.Account answers = connection.counts().account(client, unsent);
+        NodeMemory.Account answers = connection
+                .counts()
+                .account(client, site.security().access().limits().memory());
         client.attr(HttpConnection.MEMORY)
-                .set(new ClientConnectionMemory(answers, site.turns().on(client)));
+                .set(new ConnectionMemory(answers, site.slices().on(client)));
         ChannelPipeline handlers = client.pipeline();
-        site.security()
-                .certificates()
-                .map(certificates -> certificates.httpServerContext().newHandler(client.alloc()))
-                .ifPresent(handlers::addLast);
         handlers.addLast(new IdleStateHandler(0, 0, IDLE_SECONDS))
-                .addLast(new WriteTimeoutHandler(READ_SECONDS))
+                .addLast(new WriteTimeoutHandler(WRITE_TIMEOUT_SECONDS))
                 .addLast(new ByteCounter(connection, answers))
                 .addLast(new StrictRequestDecoder(new HttpDecoderConfig()
                         .setMaxInitialLineLength(MAX_LINE_BYTES)
@@ -200,9 +177,9 @@ public final class HttpDoor implements AutoCloseable {
     /** Counts the bytes that arrive, and those that wait until the client reads them. */
     private static final class ByteCounter extends ChannelDuplexHandler {
         private final HttpConnection connection;
-        private final ConnectionBuffers.Account unsent;
+        private final NodeMemory.Account unsent;
 
-        ByteCounter(HttpConnection connection, ConnectionBuffers.Account unsent) {
+        ByteCounter(HttpConnection connection, NodeMemory.Account unsent) {
             this.connection = connection;
             this.unsent = unsent;
         }

@@ -2,13 +2,13 @@ package io.holdfast.server.http;
 
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.holdfast.door.OutputTurns;
+import io.holdfast.door.TimeSlices;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.metrics.StatusPages;
+import io.holdfast.server.overload.FairExecutor;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -21,10 +21,8 @@ import java.util.stream.Collectors;
  * @param security checks access tokens
  * @param workers runs tasks that are too long for the threads of the connections
  * @param largeBodies parses large request bodies
- * @param maxHeldBytes maximum size of all requests that are not answered yet
- * @param heldBytes their present size
  * @param eventTexts converts the messages of watches
- * @param turns lets the watches take turns
+ * @param slices sends the events of watches
  */
 record HttpSite(
         Map<String, ServerMethodDefinition<?, ?>> methods,
@@ -32,11 +30,9 @@ record HttpSite(
         StatusPages statusPages,
         DoorSecurity security,
         Executor workers,
-        LargeBodies largeBodies,
-        long maxHeldBytes,
-        AtomicLong heldBytes,
+        FairExecutor largeBodies,
         EventTexts eventTexts,
-        OutputTurns turns) {
+        TimeSlices slices) {
     static Map<String, ServerMethodDefinition<?, ?>> methods(List<ServerServiceDefinition> services) {
         return services.stream()
                 .flatMap(service -> service.getMethods().stream())

@@ -38,6 +38,7 @@ public final class ClientEntry implements ClientActivity {
 
     private final ClientRegistry.Traffic port;
     private final long id;
+    private final String key;
     private final InetSocketAddress address;
     private final long openedNanos = System.nanoTime();
     private final AtomicLong requests = new AtomicLong();
@@ -58,6 +59,7 @@ public final class ClientEntry implements ClientActivity {
     ClientEntry(ClientRegistry.Traffic port, long id, InetSocketAddress address) {
         this.port = port;
         this.id = id;
+        this.key = Long.toString(id);
         this.address = address;
     }
 
@@ -69,6 +71,11 @@ public final class ClientEntry implements ClientActivity {
     @Override
     public OptionalLong id() {
         return OptionalLong.of(id);
+    }
+
+    /** {@return what identifies the connection in fair queues} */
+    public String key() {
+        return key;
     }
 
     @Override

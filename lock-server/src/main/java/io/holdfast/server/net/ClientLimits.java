@@ -1,14 +1,20 @@
 package io.holdfast.server.net;
 
 import io.holdfast.door.FrontDoor;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.v1.ErrorReason;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -19,13 +25,19 @@ import java.util.function.Supplier;
  * together. Thread safe.
  */
 public final class ClientLimits {
+    /** The default and the minimum of the key {@code max-buffer-bytes} of a door. */
+    private static final long USUAL_PORT_BYTES = 32L << 20;
+
     /** No limits. */
     public static final ClientLimits NONE = new ClientLimits(Optional.empty(), Optional.empty(), System::nanoTime);
 
     private final Optional<Integer> maxConnections;
     private final Optional<Integer> maxRequests;
     private final LongSupplier nanoTime;
-    private final MemoryGuard memory;
+    private final NodeMemory memory;
+    private final RequestMemory requestMemory;
+    private final MemoryGuard memoryGuard;
+    private final ThreadPoolExecutor handshakeThreads;
     private final Map<InetAddress, Integer> connections = new ConcurrentHashMap<>();
     private final Map<String, Second> requests = new ConcurrentHashMap<>();
 
@@ -74,19 +86,50 @@ public final class ClientLimits {
      * @param nanoTime the monotonic clock
      */
     public ClientLimits(Optional<Integer> maxConnections, Optional<Integer> maxRequests, LongSupplier nanoTime) {
+        this(maxConnections, maxRequests, memoryFor(Runtime.getRuntime().maxMemory(), 0), nanoTime);
+    }
+
+    /** Creates limits with this size of the {@link NodeMemory}. */
+    public ClientLimits(
+            Optional<Integer> maxConnections, Optional<Integer> maxRequests, long memoryBytes, LongSupplier nanoTime) {
         this.maxConnections = maxConnections;
         this.maxRequests = maxRequests;
         this.nanoTime = nanoTime;
-        this.memory = new MemoryGuard(MemoryGuard.ofThisJvm(), nanoTime);
+        this.memory = new NodeMemory(memoryBytes);
+        this.requestMemory = new RequestMemory(memory);
+        this.memoryGuard = new MemoryGuard(MemoryGuard.ofThisJvm(), nanoTime);
+        int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+        this.handshakeThreads = new ThreadPoolExecutor(
+                threads,
+                threads,
+                10,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                new DefaultThreadFactory("holdfast-handshake", true));
+        handshakeThreads.allowCoreThreadTimeOut(true);
         newest.set(second());
     }
 
     /** {@return the limits in a configuration} */
     public static ClientLimits of(ServerConfig config) {
+        long raisedBytes = config.doors().stream()
+                .mapToLong(door -> config.get(ConfigKeys.maxBufferBytes(door)) - USUAL_PORT_BYTES)
+                .sum();
         return new ClientLimits(
                 config.get(ConfigKeys.MAX_CONNECTIONS_PER_ADDRESS),
                 config.get(ConfigKeys.MAX_REQUESTS_PER_SECOND),
+                memoryFor(Runtime.getRuntime().maxMemory(), raisedBytes),
                 System::nanoTime);
+    }
+
+    /**
+     * {@return the size of the {@link NodeMemory}: a fifth of the heap}
+     *
+     * @param raisedBytes by how much the configuration has raised the limits of doors, and with them the heap
+     */
+    static long memoryFor(long heapBytes, long raisedBytes) {
+        long raised = Math.min(raisedBytes, heapBytes / 2);
+        return Math.max(USUAL_PORT_BYTES, (heapBytes - raised) / 5) + raised;
     }
 
     /**
@@ -156,8 +199,20 @@ public final class ClientLimits {
         return nanoTime;
     }
 
-    MemoryGuard memory() {
+    public NodeMemory memory() {
         return memory;
+    }
+
+    public RequestMemory requestMemory() {
+        return requestMemory;
+    }
+
+    MemoryGuard memoryGuard() {
+        return memoryGuard;
+    }
+
+    Executor handshakeThreads() {
+        return handshakeThreads;
     }
 
     private long second() {

@@ -1,6 +1,7 @@
 package io.holdfast.server.net;
 
 import io.netty.channel.nio.NioTask;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
@@ -8,6 +9,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -15,18 +17,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server socket that passes a connection to the server only when its first bytes have arrived. Until then, the
- * accepting thread owns it.
- *
- * <p>gRPC sets up HTTP/2 for each connection that it receives, on the threads that also serve requests. Thousands of
- * silent connections would delay those requests. In HTTP/2 and in TLS the client sends first, so the handshake is not
- * delayed.
+ * A server socket that passes a connection to the server only when its first bytes have arrived, and the
+ * {@link HandshakeQueue} has a place for it. Until then, the accepting thread owns it, and it needs almost no memory.
+ * In HTTP/2 and in TLS the client sends first.
  */
 public final class DeferringServerChannel extends LimitedServerChannel {
+    /** A client has this time for its first byte, and again for the rest of the handshake. */
+    public static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
+
     private static final Logger LOG = LoggerFactory.getLogger(DeferringServerChannel.class);
 
     private final Duration maxSilence;
     private final PortCounts counts;
+    private final HandshakeQueue handshakes;
     private final NioTask<SocketChannel> firstBytes = new FirstBytes();
 
     /** The silent connections, and the timers that close them. */
@@ -38,13 +41,19 @@ public final class DeferringServerChannel extends LimitedServerChannel {
      * @param maxConnections the limit for all connections, including silent ones
      * @param port the port, for the log and the metrics
      * @param clients the limit for each address
+     * @param tls encrypts the connections; empty for none
      * @param maxSilence the time after which a connection that has sent nothing is closed
      */
-    public DeferringServerChannel(
-            int maxConnections, ClientLimits.Port port, ClientLimits clients, Duration maxSilence) {
+    DeferringServerChannel(
+            int maxConnections,
+            ClientLimits.Port port,
+            ClientLimits clients,
+            Optional<SslContext> tls,
+            Duration maxSilence) {
         super(maxConnections, port, clients);
         this.maxSilence = maxSilence;
         this.counts = clients.counts(port);
+        this.handshakes = new HandshakeQueue(task -> eventLoop().execute(task), clients.handshakeThreads(), tls);
     }
 
     @Override
@@ -84,6 +93,15 @@ public final class DeferringServerChannel extends LimitedServerChannel {
     protected void doClose() throws Exception {
         List.copyOf(silent.keySet()).forEach(this::dropIfSilent);
         super.doClose();
+        handshakes.startAll();
+    }
+
+    private void start(SocketChannel socket) {
+        if (isOpen()) {
+            serve(socket, handshakes::begin);
+        } else {
+            drop(socket);
+        }
     }
 
     private final class FirstBytes implements NioTask<SocketChannel> {
@@ -91,7 +109,7 @@ public final class DeferringServerChannel extends LimitedServerChannel {
         public void channelReady(SocketChannel socket, SelectionKey key) {
             key.cancel();
             if (stopWaiting(socket)) {
-                serve(socket);
+                handshakes.add(() -> start(socket));
             }
         }
 

@@ -1,14 +1,17 @@
 package io.holdfast.server.net;
 
+import io.holdfast.door.TimeSlices;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,6 +22,7 @@ public class LimitedServerChannel extends NioServerSocketChannel {
     private final int maxConnections;
     private final ClientLimits.Port port;
     private final ClientLimits clients;
+    private final TimeSlices readSlices = new TimeSlices(1);
 
     // Incremented by the accepting thread, decremented by the threads of the connections.
     private final AtomicInteger connections = new AtomicInteger();
@@ -32,10 +36,23 @@ public class LimitedServerChannel extends NioServerSocketChannel {
      * @param port the port, for the log and the metrics
      * @param clients the limit for each address
      */
-    public LimitedServerChannel(int maxConnections, ClientLimits.Port port, ClientLimits clients) {
+    LimitedServerChannel(int maxConnections, ClientLimits.Port port, ClientLimits clients) {
         this.maxConnections = maxConnections;
         this.port = port;
         this.clients = clients;
+    }
+
+    /**
+     * Creates the socket of a port.
+     *
+     * @param tls encrypts its connections; empty for none
+     */
+    public static LimitedServerChannel create(
+            int maxConnections, ClientLimits.Port port, ClientLimits clients, Optional<SslContext> tls) {
+        return tls.isPresent() || port.equals(ClientLimits.Port.CLIENT)
+                ? new DeferringServerChannel(
+                        maxConnections, port, clients, tls, DeferringServerChannel.HANDSHAKE_TIMEOUT)
+                : new LimitedServerChannel(maxConnections, port, clients);
     }
 
     @Override
@@ -73,30 +90,31 @@ public class LimitedServerChannel extends NioServerSocketChannel {
      * limits until it is closed.
      */
     void onAdmitted(SocketChannel socket) {
-        serve(socket);
+        serve(socket, connection -> {});
     }
 
-    /** Passes an admitted connection to the server. */
-    final void serve(SocketChannel socket) {
+    /**
+     * Passes an admitted connection to the server.
+     *
+     * @param prepare adds the handlers that come before those of the server
+     */
+    final void serve(SocketChannel socket, Consumer<Channel> prepare) {
         Channel connection;
         try {
-            connection = new NioSocketChannel(this, socket);
-        } catch (RuntimeException | LinkageError e) {
+            connection = new ClientChannel(this, socket, readSlices, clients);
+        } catch (IOException | RuntimeException | LinkageError e) {
             // Netty would close the whole port.
             LOG.warn("Cannot set up a new connection, so it is closed: {}", e.toString());
             drop(socket);
             return;
         }
-        connection
-                .config()
-                .setRecvByteBufAllocator(
-                        new ReadTurns(connection, clients.memory().watch(connection), clients.nanoTime()));
         connection.closeFuture().addListener(closed -> forget(socket));
         clients.registry()
                 .register(
                         port,
                         connection,
                         new InetSocketAddress(address(socket), socket.socket().getPort()));
+        prepare.accept(connection);
         pipeline().fireChannelRead(connection);
     }
 

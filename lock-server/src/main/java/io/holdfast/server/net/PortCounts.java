@@ -1,6 +1,6 @@
 package io.holdfast.server.net;
 
-import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.NodeMemory;
 import io.netty.channel.Channel;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -18,8 +18,8 @@ public record PortCounts(LongAdder tooMany, LongAdder tooLarge, LongAdder tooSlo
     }
 
     /** {@return the memory of a connection until it ends} If the limit closes it, it counts as too slow. */
-    public ConnectionBuffers.Account account(Channel client, ConnectionBuffers buffers) {
-        ConnectionBuffers.Account account = buffers.open(() -> {
+    public NodeMemory.Account account(Channel client, NodeMemory buffers) {
+        NodeMemory.Account account = buffers.open(() -> {
             tooSlow.increment();
             MemoryGuard.abort(client);
         });

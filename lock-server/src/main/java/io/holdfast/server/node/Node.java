@@ -134,8 +134,7 @@ public final class Node implements AutoCloseable {
                         config.get(ConfigKeys.LEADER_WAIT),
                         config.get(ConfigKeys.FORWARD_TIMEOUT),
                         config.get(ConfigKeys.MAX_PAGE_SIZE),
-                        config.get(ConfigKeys.MAX_WAITERS),
-                        GrpcConfig.USUAL_CALL_BYTES),
+                        config.get(ConfigKeys.MAX_WAITERS)),
                 new Identity(config.cluster(), config.node(), version(), config.get(ConfigKeys.MAX_FEATURE_LEVEL)),
                 proposer,
                 cluster,
@@ -295,6 +294,16 @@ public final class Node implements AutoCloseable {
                 it -> it.memory().usedPartOf(Limit.STORE_PERCENT_PER_PRINCIPAL));
         metrics.gauge(
                 "holdfast.calls.bytes", "Memory of the requests and responses under way", door, GrpcDoor::callBytes);
+        metrics.counter(
+                "holdfast.renewals",
+                "Renewals that this node has executed as the leader",
+                proposer,
+                Proposer::executedRenewals);
+        metrics.counter(
+                "holdfast.renewals.full.entries",
+                "Log entries that left a renewal waiting, because other renewals had filled their part",
+                proposer,
+                Proposer::entriesFullOfRenewals);
         security.certificates()
                 .ifPresent(certificates -> metrics.gauge(
                         "holdfast.certificate.expiry.timestamp.seconds",
@@ -429,6 +438,7 @@ public final class Node implements AutoCloseable {
             door.doorMembers().poll();
         }
         Cluster.View view = cluster.view();
+        door.keepConnections(view.members());
         if (view.leaderId().isPresent() && !view.leaderId().equals(lastLeader)) {
             lastLeader = view.leaderId();
             view.leader().ifPresent(door::followLeader);

@@ -56,11 +56,6 @@ public final class BatchDelay {
         extendedUntilNanos = factor == 1 ? untilNanos : nowNanos + Math.min(MAX_EXTENDED_NANOS, factor * tookNanos);
     }
 
-    /** Corrects the number of callers that the last entry answered. */
-    void expect(int callers) {
-        answered = callers;
-    }
-
     /** {@return how long to delay the next entry, in ns, if this many commands wait for it} */
     public long nanosToWait(long nowNanos, int waiting) {
         long endNanos = waiting < ENOUGH ? extendedUntilNanos : untilNanos;

@@ -6,6 +6,7 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Position;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
 import java.time.Duration;
@@ -69,23 +70,23 @@ public final class MemoryStore implements ReplicatedStore {
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> submit(Command command) {
-        return worked(proposer.submit(command));
+    public CompletionStage<Answer<Outcome>> submit(Command command, Classification classification) {
+        return worked(proposer.submit(command, classification));
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block) {
-        return worked(proposer.acquire(acquire, block));
+    public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block, Classification classification) {
+        return worked(proposer.acquire(acquire, block, classification));
     }
 
     @Override
-    public <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query) {
-        return worked(proposer.read(query));
+    public <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query, Classification classification) {
+        return worked(proposer.read(query, classification));
     }
 
     @Override
-    public <T> CompletionStage<Answer<T>> readAfterTick(Function<LockTable, T> query) {
-        return worked(proposer.readAfterTick(query));
+    public <T> CompletionStage<Answer<T>> readAfterTick(Function<LockTable, T> query, Classification classification) {
+        return worked(proposer.readAfterTick(query, classification));
     }
 
     @Override

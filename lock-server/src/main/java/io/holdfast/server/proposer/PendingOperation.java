@@ -3,11 +3,13 @@ package io.holdfast.server.proposer;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.EntryCodec;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** An operation that waits for a log entry: a command that becomes part of it, or a read that is answered after it. */
 sealed interface PendingOperation {
@@ -16,11 +18,25 @@ sealed interface PendingOperation {
         return 0;
     }
 
-    /** {@return what it shares with operations whose answers can have a similar size} */
-    Class<?> kind();
+    Classification classification();
+
+    /** {@return receives its answer} */
+    CompletableFuture<?> answer();
+
+    /**
+     * {@return what it shares with operations that probably need the same work; null if its size shows its work}
+     * Commands of a keyspace with the same length usually are the same command or script.
+     */
+    @Nullable
+    Kind kind();
+
+    /** The type of a query or the id of a keyspace, and the length of the command. */
+    record Kind(Object type, int length) {}
 
     /** Ends the operation without an answer. */
-    void fail(NoAnswerException failure);
+    default void fail(NoAnswerException failure) {
+        answer().completeExceptionally(failure);
+    }
 
     /**
      * A command.
@@ -28,10 +44,15 @@ sealed interface PendingOperation {
      * @param command the command
      * @param bytes see {@link #bytesOf}
      * @param block how long an acquire that is queued waits for the lock before it is answered
-     * @param client stands for the sender of a keyspace command; the commands of one sender keep their order
+     * @param classification what its port has decided
      * @param answer receives the outcome
      */
-    record Write(Command command, int bytes, Duration block, Object client, CompletableFuture<Answer<Outcome>> answer)
+    record Write(
+            Command command,
+            int bytes,
+            Duration block,
+            Classification classification,
+            CompletableFuture<Answer<Outcome>> answer)
             implements PendingOperation {
         private static final int BYTES_PER_LOCK_OF_SET = 48;
 
@@ -47,19 +68,16 @@ sealed interface PendingOperation {
         }
 
         @Override
-        public Class<?> kind() {
-            return command.plain().getClass();
+        public @Nullable Kind kind() {
+            return command instanceof Command.OnKeyspace it
+                    ? new Kind(it.keyspace(), it.command().length())
+                    : null;
         }
 
         /** {@return whether this is an acquire that can wait in the queue} */
         boolean canWait() {
             Command plain = command.plain();
             return (plain instanceof Command.Acquire || plain instanceof Command.AcquireAll) && !block.isZero();
-        }
-
-        @Override
-        public void fail(NoAnswerException failure) {
-            answer.completeExceptionally(failure);
         }
     }
 
@@ -69,13 +87,18 @@ sealed interface PendingOperation {
      * @param <T> type of the result
      * @param query reads the table
      * @param needsEntry whether a round of heartbeats is not enough, see {@link ReplicatedStore#readAfterTick}
+     * @param classification what its port has decided
      * @param answer receives the result
      */
-    record Read<T>(Function<LockTable, T> query, boolean needsEntry, CompletableFuture<Answer<T>> answer)
+    record Read<T>(
+            Function<LockTable, T> query,
+            boolean needsEntry,
+            Classification classification,
+            CompletableFuture<Answer<T>> answer)
             implements PendingOperation {
         @Override
-        public Class<?> kind() {
-            return query.getClass();
+        public Kind kind() {
+            return new Kind(query.getClass(), 0);
         }
 
         /**
@@ -93,11 +116,6 @@ sealed interface PendingOperation {
                 // An error in a query must not stop the node.
                 return () -> answer.completeExceptionally(e);
             }
-        }
-
-        @Override
-        public void fail(NoAnswerException failure) {
-            answer.completeExceptionally(failure);
         }
     }
 }

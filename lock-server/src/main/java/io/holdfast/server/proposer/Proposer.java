@@ -6,21 +6,21 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.CommandLevels;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.server.overload.Classification;
+import io.holdfast.server.overload.RequestMemory;
+import io.holdfast.server.overload.Reservation;
 import io.holdfast.server.proposer.EntryLog.Fate;
 import io.holdfast.server.proposer.NoAnswerException.Why;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
 import io.holdfast.statemachine.ratis.ReplicaListener;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -36,6 +36,8 @@ import org.slf4j.LoggerFactory;
  * them into the next one with the present lease time, and creates an entry without commands (a tick) when a lease is
  * due. See "The path of a request" and "Lease time" in {@code docs/contributors/architecture.md}.
  *
+ * <p>The {@link Inbox} decides which operations enter an entry, and {@link EntryAnswers} answers them.
+ *
  * <p>If only reads wait and no tick is due, a <em>barrier</em> takes the place of the entry: a round of heartbeats that
  * writes nothing. All earlier entries are applied by then, so the state contains whatever any node has answered.
  *
@@ -48,30 +50,23 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
     private static final String NO_MAJORITY = "this node is the leader, but no majority answers";
 
-    private static final long MAX_READ_NANOS = Duration.ofMillis(20).toNanos();
-
     /** The thread tests its conditions at least this often, so that no wait depends on being woken. */
     private static final long MAX_PARK_NANOS = Duration.ofSeconds(1).toNanos();
 
     /** For entries with up to this many operations, waking another thread costs more than the work. */
     private static final int MAX_SMALL_ENTRY_COMMANDS = 4;
 
-    private static final int MAX_SMALL_ENTRY_BYTES = 4 << 10;
-
     private final ProposerConfig config;
     private final EntryLog log;
     private final Replica replica;
     private final LongSupplier nanoTime;
     private final LongSupplier wallTimeMillis;
-    private final Executor answers;
-    private final AnswerTurns turns;
-    private final WaitingAcquires waiting;
+    private final Executor answerThread;
+    private final EntryAnswers answers;
     private final Thread thread;
 
     /** Causes a call of {@link #step} soon; null while the owner makes these calls unasked. */
     private volatile @Nullable Runnable waker;
-
-    private final AtomicLong undeliveredReadNanos = new AtomicLong();
 
     // The feature level never falls, so an old value refuses too many commands at most.
     private volatile Level level = new Level(1, new CommandLevels(List.of()), 0, 0);
@@ -83,6 +78,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition entryEnded = lock.newCondition();
     private final Inbox inbox;
+    private final BatchDelay delay = new BatchDelay();
     private @Nullable LeaseClock clock; // not null exactly while this node leads
     private @Nullable InFlightEntry inFlight;
     private OptionalLong nextDeadlineNanos = OptionalLong.empty();
@@ -101,30 +97,6 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     /** The feature level of the cluster, what commands need, and the log position where this node saw the level. */
     private record Level(int value, CommandLevels needed, long appliedIndex, long leaseTimeNanos) {}
 
-    /** The entry or barrier under way, and the operations that it answers. */
-    private static final class InFlightEntry {
-        final long proposalId;
-        final long sinceNanos;
-        final List<PendingOperation> batch;
-        final @Nullable Entry entry; // null for a barrier
-        boolean isOverdue; // its callers have been told that the outcome is unknown
-
-        // Only for a barrier: the lease time that its reads see, and whether a majority has answered.
-        long readNanos;
-        boolean isConfirmed;
-
-        InFlightEntry(long proposalId, long sinceNanos, List<PendingOperation> batch, @Nullable Entry entry) {
-            this.entry = entry;
-            this.proposalId = proposalId;
-            this.sinceNanos = sinceNanos;
-            this.batch = batch;
-        }
-
-        void fail(NoAnswerException failure) {
-            batch.forEach(pending -> pending.fail(failure));
-        }
-    }
-
     /**
      * Creates a proposer that does not lead yet. Call {@link #start} when the log is ready.
      *
@@ -134,7 +106,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
      * @param nanoTime the monotonic clock, in ns
      * @param wallTimeMillis the wall clock, in ms since 1970; entries contain it only to show when something happened
      * @param firstProposalId a random number, by which this node recognizes its own entries
-     * @param answers delivers answers
+     * @param answerThread delivers answers
      * @param timer ends acquires that have waited long enough
      */
     public Proposer(
@@ -144,7 +116,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             LongSupplier nanoTime,
             LongSupplier wallTimeMillis,
             long firstProposalId,
-            Executor answers,
+            Executor answerThread,
             RequestTimer timer) {
         this.config = config;
         this.log = log;
@@ -152,9 +124,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         this.nanoTime = nanoTime;
         this.wallTimeMillis = wallTimeMillis;
         this.lastProposalId = firstProposalId;
-        this.answers = answers;
-        this.turns = new AnswerTurns(answers, nanoTime);
-        this.waiting = new WaitingAcquires(timer, turns, Runtime.getRuntime().maxMemory() / 8);
+        this.answerThread = answerThread;
+        this.answers = new EntryAnswers(answerThread, nanoTime, timer);
         this.inbox = new Inbox(config);
         this.thread = new Thread(this::run, "holdfast-proposer");
     }
@@ -175,32 +146,29 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> submit(Command command) {
-        return enqueue(command, Duration.ZERO, this);
+    public CompletionStage<Answer<Outcome>> submit(Command command, Classification classification) {
+        return enqueue(command, Duration.ZERO, classification);
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> submit(Command.OnKeyspace command, Object client) {
-        return enqueue(command, Duration.ZERO, client);
+    public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block, Classification classification) {
+        return enqueue(acquire, block, classification);
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block) {
-        return enqueue(acquire, block, this);
+    public <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query, Classification classification) {
+        return enqueue(query, false, classification);
     }
 
     @Override
-    public <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query) {
-        return read(query, false);
+    public <T> CompletionStage<Answer<T>> readAfterTick(Function<LockTable, T> query, Classification classification) {
+        return enqueue(query, true, classification);
     }
 
-    @Override
-    public <T> CompletionStage<Answer<T>> readAfterTick(Function<LockTable, T> query) {
-        return read(query, true);
-    }
-
-    private <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query, boolean needsEntry) {
-        PendingOperation.Read<T> read = new PendingOperation.Read<>(query, needsEntry, new CompletableFuture<>());
+    private <T> CompletionStage<Answer<T>> enqueue(
+            Function<LockTable, T> query, boolean needsEntry, Classification classification) {
+        PendingOperation.Read<T> read =
+                new PendingOperation.Read<>(query, needsEntry, classification, new CompletableFuture<>());
         enqueue(read);
         return read.answer();
     }
@@ -221,7 +189,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         return replica.ageMillis();
     }
 
-    private CompletionStage<Answer<Outcome>> enqueue(Command command, Duration block, Object client) {
+    private CompletionStage<Answer<Outcome>> enqueue(Command command, Duration block, Classification classification) {
         // A member with an older version would stop at a command that it does not know.
         Level now = level;
         int needed = now.needed.of(command);
@@ -235,26 +203,26 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                     new Outcome.FeatureLevelTooLow(needed, now.value), now.appliedIndex, now.leaseTimeNanos));
         }
         PendingOperation.Write write = new PendingOperation.Write(
-                command, PendingOperation.Write.bytesOf(command), block, client, new CompletableFuture<>());
+                command, PendingOperation.Write.bytesOf(command), block, classification, new CompletableFuture<>());
         enqueue(write);
         return write.answer();
     }
 
     private void enqueue(PendingOperation pending) {
+        Reservation memory = pending.classification().memory();
+        memory.retain();
+        var unused = pending.answer().whenComplete((answer, failure) -> memory.release());
         NoAnswerException refusal;
         InFlightEntry entry = null;
         lock.lock();
         try {
             refusal = refusal();
-            if (refusal == null && turns.isFull(pending.kind())) {
-                refusal = tooManyAnswers();
-            } else if (refusal == null && !inbox.offer(pending)) {
+            if (refusal == null && !inbox.offer(pending)) {
                 refusal = new NoAnswerException(
                         Why.OVERLOADED,
-                        "queue full: " + config.maxQueuedCommands() + " commands or " + (Inbox.MAX_BYTES >> 20)
-                                + " MiB are waiting; try again later");
-            } else if (refusal == null && inFlight == null && inbox.isReady()) {
-                entry = startOrWake(); // otherwise the end of the entry in flight wakes the thread
+                        "queue full: " + config.maxQueuedCommands() + " commands are waiting; try again later");
+            } else if (refusal == null && inFlight == null && (inbox.size() == 1 || delay.isComplete(inbox.size()))) {
+                entry = startOrWake(pending); // otherwise the end of the entry in flight wakes the thread
             }
         } finally {
             lock.unlock();
@@ -272,9 +240,10 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
      *
      * @return the entry that the caller must send
      */
-    private @Nullable InFlightEntry startOrWake() {
+    private @Nullable InFlightEntry startOrWake(PendingOperation last) {
         if (!wasLastEntrySmall
-                || !inbox.hasAtMost(MAX_SMALL_ENTRY_COMMANDS, MAX_SMALL_ENTRY_BYTES)
+                || inbox.size() > MAX_SMALL_ENTRY_COMMANDS
+                || last.bytes() > RequestMemory.SMALL_BYTES
                 || waker == null
                 || nanosToWait() > 0) {
             wake();
@@ -345,7 +314,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             lock.unlock();
         }
         if (isConfirmed) {
-            deliver(replica.read(table -> endBarrier(entry.proposalId, table)));
+            answers.deliver(replica.read(table -> endBarrier(entry, table)));
         } else {
             send(entry);
         }
@@ -355,10 +324,11 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     /** Called with the lock held. */
     private InFlightEntry startEntry() {
         LeaseClock leases = Objects.requireNonNull(clock);
-        List<PendingOperation> batch = withRoomForAnswers(inbox.takeBatch());
+        delay.entryStarted(inbox.size());
+        // The backlog stays in the inbox, because requests are smaller than their answers (invariant I8).
+        Batch batch = inbox.takeBatch(2 * config.maxEntryCommands() - answers.backlog());
         long leaseTimeNanos = leases.peek();
-        boolean isBarrier = !batch.isEmpty()
-                && batch.stream().allMatch(it -> it instanceof PendingOperation.Read<?> read && !read.needsEntry())
+        boolean isBarrier = batch.needsOnlyBarrier()
                 && leaseTimeNanos < nextDeadlineNanos.orElse(Long.MAX_VALUE)
                 && nanosUntilTick(leases) > 0;
         long id = ++lastProposalId;
@@ -368,34 +338,13 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                         id,
                         leases.stamp(),
                         level.value < FeatureLevel.WALL_TIMES ? 0 : Math.max(0, wallTimeMillis.getAsLong()),
-                        commands(batch));
+                        batch.commands());
         InFlightEntry next = new InFlightEntry(id, nanoTime.getAsLong(), batch, entry);
         next.readNanos = leaseTimeNanos;
         inFlight = next;
         isAppending = true;
         wasLastEntrySmall = batch.size() <= MAX_SMALL_ENTRY_COMMANDS;
         return next;
-    }
-
-    /**
-     * Refuses the operations whose kind has become full while they waited. The answers to a whole inbox of small
-     * commands could fill the heap (invariant I8).
-     */
-    private List<PendingOperation> withRoomForAnswers(List<PendingOperation> batch) {
-        List<PendingOperation> accepted = new ArrayList<>(batch.size());
-        List<PendingOperation> refused = new ArrayList<>();
-        batch.forEach(it -> (turns.isFull(it.kind()) ? refused : accepted).add(it));
-        if (!refused.isEmpty()) {
-            NoAnswerException full = tooManyAnswers();
-            answers.execute(() -> refused.forEach(it -> it.fail(full)));
-        }
-        return accepted;
-    }
-
-    private static NoAnswerException tooManyAnswers() {
-        return new NoAnswerException(
-                Why.OVERLOADED,
-                "queue full: " + AnswerTurns.MAX_WAITING + " answers to such requests wait; try again later");
     }
 
     /** {@return the time until the next entry; 0 if it is due. Called with the lock held} */
@@ -411,7 +360,10 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         if (clock == null || isAppending) {
             return Long.MAX_VALUE;
         }
-        return inbox.isEmpty() ? nanosUntilTick(clock) : inbox.nanosToWait(now);
+        if (inbox.isEmpty()) {
+            return nanosUntilTick(clock);
+        }
+        return inbox.size() < config.maxEntryCommands() ? delay.nanosToWait(now, inbox.size()) : 0;
     }
 
     private long nanosUntilTick(LeaseClock leases) {
@@ -419,16 +371,6 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                 ? Long.MAX_VALUE
                 : leases.nanosUntilTick(
                         nextDeadlineNanos.getAsLong(), config.tickMaxInterval().toNanos());
-    }
-
-    private static List<Command> commands(List<PendingOperation> batch) {
-        List<Command> commands = new ArrayList<>(batch.size());
-        for (PendingOperation pending : batch) {
-            if (pending instanceof PendingOperation.Write write) {
-                commands.add(write.command());
-            }
-        }
-        return commands;
     }
 
     private void send(InFlightEntry started) {
@@ -473,41 +415,37 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     }
 
     /** {@return the answers to the reads of a confirmed barrier} */
-    private List<Runnable> endBarrier(long proposalId, LockTable table) {
-        InFlightEntry barrier = takeInFlight(proposalId);
-        List<Runnable> deliveries = new ArrayList<>();
-        if (barrier != null) {
-            for (PendingOperation read : barrier.batch) {
-                deliveries.add(answerOrPostpone((PendingOperation.Read<?>) read, table, barrier.readNanos));
+    private Deliveries endBarrier(InFlightEntry barrier, LockTable table) {
+        Deliveries deliveries = new Deliveries();
+        long readNanos;
+        lock.lock();
+        try {
+            if (!barrier.equals(inFlight)) {
+                return deliveries;
             }
+            readNanos = barrier.readNanos;
+        } finally {
+            lock.unlock();
         }
+        answers.answerReads(barrier.batch, table, readNanos, deliveries);
+        finish(barrier, 0, deliveries.size());
         return deliveries;
-    }
-
-    private void deliver(List<Runnable> deliveries) {
-        if (!deliveries.isEmpty()) {
-            answers.execute(() -> {
-                turns.startSlice();
-                deliveries.forEach(Runnable::run);
-            });
-        }
-    }
-
-    /**
-     * Renewals have small answers. Replies of keyspaces keep the order of the log, and the entry's budget limits them.
-     */
-    private Runnable inTurn(PendingOperation pending, Runnable delivery) {
-        return pending.kind() == Command.OnKeyspace.class || Inbox.isRenewal(pending)
-                ? delivery
-                : turns.add(pending.kind(), delivery);
     }
 
     /** Fails the operations of an entry or barrier, unless it has ended already. */
     private void failInFlight(long proposalId, Supplier<NoAnswerException> failure) {
-        InFlightEntry entry = takeInFlight(proposalId);
-        if (entry != null) {
-            answers.execute(() -> entry.fail(failure.get()));
+        InFlightEntry entry;
+        lock.lock();
+        try {
+            entry = inFlight;
+            if (entry == null || entry.proposalId != proposalId) {
+                return;
+            }
+            end(entry, entry.batch.size());
+        } finally {
+            lock.unlock();
         }
+        answerThread.execute(() -> entry.batch.fail(failure.get()));
     }
 
     private void append(Entry entry) {
@@ -548,28 +486,41 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         return new NoAnswerException(Why.OUTCOME_UNKNOWN, "no majority answered in time");
     }
 
-    /** Ends the entry in flight if it is this one. */
-    private @Nullable InFlightEntry takeInFlight(long proposalId) {
-        InFlightEntry entry;
+    /** Ends an entry or barrier that has run, unless this node has lost leadership meanwhile. */
+    private void finish(InFlightEntry entry, long applyNanos, int answered) {
         lock.lock();
         try {
-            entry = inFlight;
-            if (entry == null || entry.proposalId != proposalId) {
-                return null;
-            }
-            inFlight = null;
-            long now = nanoTime.getAsLong();
-            inbox.entryEnded(now, now - entry.sinceNanos, entry.batch.size());
-            entryEnded.signalAll();
-            if (inbox.isEmpty()) {
-                wakeIfLate();
-            } else {
-                wake();
+            if (entry.equals(inFlight)) {
+                if (!entry.isOverdue) {
+                    inbox.finish(entry.batch, applyNanos);
+                }
+                end(entry, answered);
             }
         } finally {
             lock.unlock();
         }
-        return entry;
+    }
+
+    /**
+     * Lets the next entry start. Called with the lock held.
+     *
+     * @param answered how many callers get an answer now, and may send their next request
+     */
+    private void end(InFlightEntry entry, int answered) {
+        inFlight = null;
+        long now = nanoTime.getAsLong();
+        long ofDoors = entry.entry == null
+                ? 0
+                : entry.entry.commands().stream()
+                        .filter(Command.OnKeyspace.class::isInstance)
+                        .count();
+        delay.entryEnded(now, now - entry.sinceNanos, answered, inbox.size(), (int) ofDoors);
+        entryEnded.signalAll();
+        if (inbox.isEmpty()) {
+            wakeIfLate();
+        } else {
+            wake();
+        }
     }
 
     /** Answers the callers if the entry or barrier in flight takes too long. Called with the lock held. */
@@ -591,10 +542,10 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                 config.watchdog().toMillis(),
                 entry.batch.size());
         List<PendingOperation> notSent = inbox.takeAll();
-        answers.execute(() -> {
-            entry.fail(noMajorityInTime());
+        answerThread.execute(() -> {
+            entry.batch.fail(noMajorityInTime());
             notSent.forEach(it -> it.fail(new NoAnswerException(Why.NOT_LEADER, NO_MAJORITY)));
-            waiting.fail("no majority answers; repeat the request, which keeps its place in the queue");
+            answers.failWaiters("no majority answers; repeat the request, which keeps its place in the queue");
         });
     }
 
@@ -629,10 +580,10 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     @Override
     public void onApplied(Entry entry, Applied applied, LockTable table) {
+        long applyNanos = applyStartNanos.isEmpty() ? 0 : nanoTime.getAsLong() - applyStartNanos.getAsLong();
         updateFeatureLevel(table);
         InFlightEntry own;
         boolean isLeader;
-        List<PendingOperation> refused = List.of();
         lock.lock();
         try {
             nextDeadlineNanos = table.nextDeadlineNanos();
@@ -640,97 +591,21 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             if (inFlight != null) {
                 inFlight.readNanos = 0; // the entry can be from a later leader, whose lease clock is behind
             }
-            // Before the entry ends, because its end starts the next one.
-            if (inFlight != null && inFlight.proposalId == entry.proposalId()) {
-                applyStartNanos.ifPresent(start -> inbox.applyTook(nanoTime.getAsLong() - start));
-                refused = inbox.entryApplied(
-                        inFlight.isOverdue ? List.of() : deferred(inFlight.batch, applied),
-                        table::isFromHolder,
-                        table::canAcquire);
-            }
-            own = takeInFlight(entry.proposalId());
+            own = inFlight != null && inFlight.proposalId == entry.proposalId() ? inFlight : null;
         } finally {
             lock.unlock();
         }
-        List<Runnable> deliveries = new ArrayList<>();
+        Deliveries deliveries = new Deliveries();
         if (own != null) {
-            answer(own.batch, applied, table, deliveries);
+            answers.answerEntry(own.batch, applied, table, deliveries);
         }
         if (isLeader || own != null) {
-            waiting.settle(applied, table, deliveries);
+            answers.answerWaiters(applied, table, deliveries);
         }
         if (own != null) {
-            expect(deliveries.size());
+            finish(own, applyNanos, deliveries.size());
         }
-        if (!refused.isEmpty()) {
-            NoAnswerException full = new NoAnswerException(
-                    Why.OVERLOADED, "queue full: too many renewals of locks that are not held; try again later");
-            refused.forEach(renewal -> deliveries.add(() -> renewal.fail(full)));
-        }
-        deliver(deliveries);
-    }
-
-    /** {@return the commands of an entry that were not executed, because its budget was used up} */
-    private static List<PendingOperation.Write> deferred(List<PendingOperation> batch, Applied applied) {
-        List<PendingOperation.Write> deferred = new ArrayList<>();
-        Iterator<Outcome> outcomes = applied.outcomes().iterator();
-        for (PendingOperation pending : batch) {
-            if (pending instanceof PendingOperation.Write write && outcomes.next() instanceof Outcome.Deferred) {
-                deferred.add(write);
-            }
-        }
-        return deferred;
-    }
-
-    /**
-     * Tells the inbox how many callers get an answer now and may send their next request. A client that was granted a
-     * lock after a wait is one of them, and one that was queued is not.
-     */
-    private void expect(int callers) {
-        lock.lock();
-        try {
-            if (inFlight == null) {
-                inbox.expect(callers);
-            }
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /** Gives each operation its outcome. A deferred command, and an acquire that can wait, are answered later. */
-    private void answer(List<PendingOperation> batch, Applied applied, LockTable table, List<Runnable> deliveries) {
-        Iterator<Outcome> outcomes = applied.outcomes().iterator();
-        for (PendingOperation pending : batch) {
-            switch (pending) {
-                case PendingOperation.Read<?> read -> deliveries.add(answerOrPostpone(read, table, 0));
-                case PendingOperation.Write write -> {
-                    Answer<Outcome> answer = new Answer<>(outcomes.next(), table.appliedIndex(), table.clockNanos());
-                    if (answer.value() instanceof Outcome.Queued && write.canWait()) {
-                        waiting.add(write, answer, deliveries);
-                    } else if (!(answer.value() instanceof Outcome.Deferred)) {
-                        deliveries.add(inTurn(write, () -> write.answer().complete(answer)));
-                    }
-                }
-            }
-        }
-    }
-
-    /**
-     * Runs a read, unless the results that are not delivered yet have taken too long. It then waits for the next entry.
-     * This bounds the time for which reads stop the log, and the memory of their results (invariant I8).
-     */
-    private Runnable answerOrPostpone(PendingOperation.Read<?> read, LockTable table, long leaseTimeNanos) {
-        if (undeliveredReadNanos.get() >= MAX_READ_NANOS) {
-            return () -> enqueue(read);
-        }
-        long start = nanoTime.getAsLong();
-        Runnable delivery = read.answerFrom(table, leaseTimeNanos);
-        long took = nanoTime.getAsLong() - start;
-        undeliveredReadNanos.addAndGet(took);
-        return inTurn(read, () -> {
-            undeliveredReadNanos.addAndGet(-took);
-            delivery.run();
-        });
+        answers.deliver(deliveries);
     }
 
     @Override
@@ -761,7 +636,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
             lock.unlock();
         }
         if (undecided != null) {
-            answers.execute(() -> undecided.fail(leadershipLost()));
+            answerThread.execute(() -> undecided.batch.fail(leadershipLost()));
         }
         wake();
         LOG.info("This node leads term {}, from log index {}", term, table.appliedIndex());
@@ -781,13 +656,32 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         } finally {
             lock.unlock();
         }
-        answers.execute(() -> {
+        answerThread.execute(() -> {
             notSent.forEach(it -> it.fail(new NoAnswerException(Why.NOT_LEADER, "this node is no longer the leader")));
             if (undecided != null) {
-                undecided.fail(leadershipLost());
+                undecided.batch.fail(leadershipLost());
             }
-            waiting.fail("the leader changed; repeat the request, which keeps its place in the queue");
+            answers.failWaiters("the leader changed; repeat the request, which keeps its place in the queue");
         });
+    }
+
+    /** {@return the number of renewals that this node has executed as the leader} */
+    public long executedRenewals() {
+        return withLock(inbox::executedRenewals);
+    }
+
+    /** {@return the number of entries that left a renewal waiting, because other renewals had filled their part} */
+    public long entriesFullOfRenewals() {
+        return withLock(inbox::entriesFullOfRenewals);
+    }
+
+    private long withLock(LongSupplier count) {
+        lock.lock();
+        try {
+            return count.getAsLong();
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** {@return whether this node leads and accepts commands} */

@@ -11,7 +11,8 @@ import java.time.Duration;
  * @param watchdog how long an entry can take before its callers are told that the outcome is unknown: the longest
  *     election timeout
  * @param maxEntryCommands maximum number of commands in an entry
- * @param maxEntryBytes maximum size of the commands in an entry; a larger command gets an entry of its own
+ * @param maxEntryBytes maximum size of the commands in an entry, except for its first renewal and its first other
+ *     command
  * @param maxQueuedCommands maximum number of waiting commands; more are refused
  */
 public record ProposerConfig(

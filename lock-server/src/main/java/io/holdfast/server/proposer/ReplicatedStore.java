@@ -3,6 +3,7 @@ package io.holdfast.server.proposer;
 import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
+import io.holdfast.server.overload.Classification;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
@@ -16,23 +17,18 @@ import java.util.function.Function;
  */
 public interface ReplicatedStore {
     /**
-     * Executes a command.
+     * Executes a command. The commands of one client are executed in the order of the calls, except that its renewals
+     * and its other commands can pass each other.
      *
      * @param command the command
+     * @param classification decides where it waits
      * @return its outcome, after a majority has it on disk and this node has applied it
      */
-    CompletionStage<Answer<Outcome>> submit(Command command);
+    CompletionStage<Answer<Outcome>> submit(Command command, Classification classification);
 
-    /**
-     * Executes a command of a keyspace. The commands of one client are executed in the order of the calls. Under
-     * overload, clients take turns.
-     *
-     * @param command the command
-     * @param client stands for the connection that has sent it
-     * @return as with {@link #submit(Command)}
-     */
-    default CompletionStage<Answer<Outcome>> submit(Command.OnKeyspace command, Object client) {
-        return submit(command);
+    /** Executes a command of the node itself. */
+    default CompletionStage<Answer<Outcome>> submit(Command command) {
+        return submit(command, Classification.NODE);
     }
 
     /**
@@ -40,9 +36,10 @@ public interface ReplicatedStore {
      *
      * @param acquire a {@link Command.Acquire} or a {@link Command.AcquireAll}, with or without its sender
      * @param block how long to wait; after that the outcome is {@link Outcome.Queued}
+     * @param classification decides where it waits
      * @return the outcome
      */
-    CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block);
+    CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block, Classification classification);
 
     /**
      * Reads the state on the leader. The result contains everything that was answered before this call: the read waits
@@ -51,13 +48,14 @@ public interface ReplicatedStore {
      *
      * @param <T> type of the result
      * @param query reads the table and keeps no reference to it; must be quick, because no entry is applied meanwhile
+     * @param classification decides where it waits
      * @return the result
      */
-    <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query);
+    <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query, Classification classification);
 
     /** Like {@link #read}, but always after a new log entry, so that the history reaches up to the present. */
-    default <T> CompletionStage<Answer<T>> readAfterTick(Function<LockTable, T> query) {
-        return read(query);
+    default <T> CompletionStage<Answer<T>> readAfterTick(Function<LockTable, T> query, Classification classification) {
+        return read(query, classification);
     }
 
     /**

@@ -9,10 +9,11 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.server.proposer.NoAnswerException.Why;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SequencedMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -20,11 +21,6 @@ import java.util.concurrent.CompletableFuture;
  * waited long enough. The queue itself is replicated, so no client loses its place if this node stops. Thread safe.
  */
 final class WaitingAcquires {
-    /** The objects of a waiting request, and the copies of its command. Less than its call counts for. */
-    private static final long REQUEST_BYTES = 1_024;
-
-    private static final long REQUEST_FACTOR = 2;
-
     /** Comparable, because clients can choose names with equal hash codes, and the map then needs a tree. */
     private record Key(LeaseOwner owner, LockName name) implements Comparable<Key> {
         @Override
@@ -35,56 +31,36 @@ final class WaitingAcquires {
     }
 
     private final RequestTimer timer;
-    private final AnswerTurns turns;
 
-    private final long maxBytes;
+    // Guarded by itself. The oldest come first.
+    private final Map<Key, List<Waiting>> acquires = new LinkedHashMap<>();
 
-    // Guarded by itself, and guards the bytes. The oldest come first.
-    private final SequencedMap<Key, List<Waiting>> acquires = new LinkedHashMap<>();
-    private long bytes;
-
-    /**
-     * Creates an empty set.
-     *
-     * @param maxBytes above this size, the oldest requests are answered early. The limit for calls does not cover them,
-     *     because they stay here after their callers have left
-     */
-    WaitingAcquires(RequestTimer timer, AnswerTurns turns, long maxBytes) {
-        this.turns = turns;
-        this.maxBytes = maxBytes;
+    WaitingAcquires(RequestTimer timer) {
         this.timer = timer;
     }
 
     /** A waiting request. */
     private record Waiting(
-            Command.Once acquire,
-            long bytes,
-            CompletableFuture<Answer<Outcome>> answer,
-            Answer<Outcome> queued,
-            Runnable cancelTimeout) {}
+            Command.Once acquire, String client, CompletableFuture<Answer<Outcome>> answer, Runnable cancelTimeout) {}
 
-    /**
-     * Adds an acquire that was just queued.
-     *
-     * @param deliveries receives a task for each request that is answered early
-     */
-    void add(PendingOperation.Write write, Answer<Outcome> queued, List<Runnable> deliveries) {
+    /** Adds an acquire that was just queued. If its caller leaves, it is answered early, which frees its memory. */
+    void add(PendingOperation.Write write, Answer<Outcome> queued) {
         Command.Once acquire = (Command.Once) write.command().plain();
         // An acquire of several locks gets and loses all of them together, so the events of the first lock are enough.
         Key key = new Key(acquire.owner(), acquire.name());
+        Runnable endWait = () -> timeOut(key, write.answer(), queued);
         synchronized (acquires) {
-            Runnable cancel = timer.after(write.block(), () -> timeOut(key, write.answer(), queued));
-            Waiting added = new Waiting(
-                    acquire, REQUEST_BYTES + REQUEST_FACTOR * write.bytes(), write.answer(), queued, cancel);
-            acquires.computeIfAbsent(key, k -> new ArrayList<>(1)).add(added);
-            bytes += added.bytes;
-            while (bytes > maxBytes) {
-                for (Waiting oldest : acquires.pollFirstEntry().getValue()) {
-                    forget(oldest);
-                    deliveries.add(() -> oldest.answer.complete(oldest.queued));
-                }
-            }
+            acquires.computeIfAbsent(key, k -> new ArrayList<>(1))
+                    .add(new Waiting(
+                            acquire,
+                            write.classification().client(),
+                            write.answer(),
+                            timer.after(write.block(), endWait)));
         }
+        // On the timer's thread, because the port reports this with a lock held, and this thread applies an entry.
+        write.classification().memory().whenAbandoned(() -> {
+            var unused = timer.after(Duration.ZERO, endWait);
+        });
     }
 
     /**
@@ -93,7 +69,7 @@ final class WaitingAcquires {
      *
      * @param deliveries receives a task for each answer, which another thread runs
      */
-    void settle(Applied applied, LockTable table, List<Runnable> deliveries) {
+    void settle(Applied applied, LockTable table, Deliveries deliveries) {
         for (Event event : applied.events()) {
             switch (event) {
                 case Event.Acquired it -> settle(new Key(it.owner(), it.name()), table, deliveries);
@@ -122,7 +98,7 @@ final class WaitingAcquires {
             List<CompletableFuture<Answer<Outcome>>> all = new ArrayList<>();
             acquires.values()
                     .forEach(list -> list.forEach(it -> {
-                        forget(it);
+                        it.cancelTimeout.run();
                         all.add(it.answer);
                     }));
             acquires.clear();
@@ -130,7 +106,7 @@ final class WaitingAcquires {
         }
     }
 
-    private void settle(Key key, LockTable table, List<Runnable> deliveries) {
+    private void settle(Key key, LockTable table, Deliveries deliveries) {
         synchronized (acquires) {
             List<Waiting> here = acquires.get(key);
             if (here == null) {
@@ -141,25 +117,15 @@ final class WaitingAcquires {
                 if (standing instanceof Outcome.Queued) {
                     return false;
                 }
-                forget(it);
+                it.cancelTimeout.run();
                 Answer<Outcome> answer = new Answer<>(standing, table.appliedIndex(), table.clockNanos());
-                Runnable delivery = () -> it.answer.complete(answer);
-                // The answer for a set can be large, so it counts and takes turns like one that did not wait.
-                deliveries.add(
-                        standing instanceof Outcome.GrantedAll
-                                ? turns.add(Command.AcquireAll.class, delivery)
-                                : delivery);
+                deliveries.addQueued(it.client, standing.getClass(), () -> it.answer.complete(answer));
                 return true;
             });
             if (here.isEmpty()) {
                 acquires.remove(key);
             }
         }
-    }
-
-    private void forget(Waiting request) {
-        request.cancelTimeout.run();
-        bytes -= request.bytes;
     }
 
     private static Outcome standing(Command.Once command, LockTable table) {
@@ -183,7 +149,7 @@ final class WaitingAcquires {
                 return;
             }
             here.remove(due);
-            bytes -= due.bytes;
+            due.cancelTimeout.run();
             if (here.isEmpty()) {
                 acquires.remove(key);
             }

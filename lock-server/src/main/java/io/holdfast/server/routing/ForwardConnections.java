@@ -8,7 +8,7 @@ import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.v1.ErrorReason;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoopGroup;
+import io.netty.channel.EventLoop;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The connections to the client port of one other node. Thread safe.
+ * The connections to the client port of one other node, for one route. Thread safe.
  *
  * <p>That node limits the calls and the cancellations of a connection as if it were one client. gRPC would silently
  * queue further calls, and too many cancellations would end all calls. So the calls of many clients are spread over as
@@ -32,13 +32,10 @@ public final class ForwardConnections {
 
     static final int MAX_CONNECTIONS = 256;
 
-    /** A connection with this many calls under way is busy. Fewer calls delay a renewal by milliseconds. */
-    static final int BUSY_CALLS = 64;
-
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
     /** gRPC itself waits for a second after a failure, and then longer and longer. */
-    private static final long RECONNECT_NANOS = 100_000_000;
+    static final long RECONNECT_NANOS = 100_000_000;
 
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
 
@@ -46,7 +43,7 @@ public final class ForwardConnections {
     private static final int MAX_ERROR_BYTES = 1 << 20;
 
     private final String endpoint;
-    private final EventLoopGroup ioThreads;
+    private final EventLoop thread;
     private final DoorSecurity security;
     private final int maxCalls;
     private final List<Connection> connections = new CopyOnWriteArrayList<>();
@@ -56,9 +53,9 @@ public final class ForwardConnections {
      *
      * @param maxCallsPerConnection the limit of this node, which the other one is expected to have too
      */
-    ForwardConnections(String endpoint, EventLoopGroup ioThreads, DoorSecurity security, int maxCallsPerConnection) {
+    ForwardConnections(String endpoint, EventLoop thread, DoorSecurity security, int maxCallsPerConnection) {
         this.endpoint = endpoint;
-        this.ioThreads = ioThreads;
+        this.thread = thread;
         this.security = security;
         this.maxCalls = Math.min(maxCallsPerConnection, MAX_CANCELS * 4 / 5);
         connections.add(new Connection());
@@ -69,29 +66,26 @@ public final class ForwardConnections {
         return connections.getFirst().channel();
     }
 
-    /** {@return whether a further call could have to wait behind many others} */
-    boolean isBusy() {
-        return connections.getFirst().places.get() >= BUSY_CALLS;
+    EventLoop thread() {
+        return thread;
     }
 
     /**
      * Takes a place for a call, which {@link Connection#leave} must free.
      *
-     * @param canWait whether the call can wait for a lock. Such calls leave a quarter of each connection to the others,
-     *     so that a renewal needs no new connection
      * @throws ApiException if all connections are full
      */
-    Connection enter(boolean canWait) {
-        int most = canWait ? maxCalls - maxCalls / 4 : maxCalls;
+    Connection enter() {
         for (int i = 0; i < MAX_CONNECTIONS; i++) {
             Connection connection = i < connections.size() ? connections.get(i) : open(i);
-            if (connection.places.getAndUpdate(used -> used < most ? used + 1 : used) < most) {
+            if (connection.places.getAndUpdate(used -> used < maxCalls ? used + 1 : used) < maxCalls) {
                 return connection;
             }
         }
         throw ApiException.because(
                 ErrorReason.OVERLOADED,
-                "this node already forwards " + MAX_CONNECTIONS * most + " requests to the leader; try again later");
+                "this node already forwards " + MAX_CONNECTIONS * maxCalls
+                        + " requests to the leader; try again later");
     }
 
     private synchronized Connection open(int index) {
@@ -118,7 +112,7 @@ public final class ForwardConnections {
 
         private Connection() {
             NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + endpoint)
-                    .eventLoopGroup(ioThreads)
+                    .eventLoopGroup(thread)
                     .channelType(NioSocketChannel.class)
                     .directExecutor()
                     .proxyDetector(address -> null)
@@ -151,7 +145,7 @@ public final class ForwardConnections {
                 return;
             }
             try {
-                var unused = ioThreads.schedule(() -> leave(false), CANCEL_WINDOW_SECONDS + 1, TimeUnit.SECONDS);
+                var unused = thread.schedule(() -> leave(false), CANCEL_WINDOW_SECONDS + 1, TimeUnit.SECONDS);
             } catch (RejectedExecutionException e) {
                 // The node stops.
             }

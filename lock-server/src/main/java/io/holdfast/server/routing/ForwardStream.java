@@ -27,14 +27,11 @@ import org.jspecify.annotations.Nullable;
  * One stream to the leader that carries the calls of many clients, several in each message. The leader treats each like
  * a call of its own, with the same permissions and limits. Thread safe.
  *
- * <p>A stream delivers in order. So it takes only small calls, and only a limited number, and none of them can delay a
- * renewal for long (invariant I8). It takes none before the leader has answered on it: a failure to open it then
- * concerns no client.
+ * <p>A stream delivers in order. So it gets only small calls, and takes only a limited number. It takes none before the
+ * leader has answered on it: a failure to open it then concerns no client.
  */
 final class ForwardStream {
     static final int MAX_CALLS = 512;
-    static final int MAX_CALL_BYTES = 8 << 10;
-    private static final int MAX_BYTES = 512 << 10;
 
     private final ClientCall<Calls, CallAnswers> call;
     private final ScheduledExecutorService thread;
@@ -44,11 +41,10 @@ final class ForwardStream {
     private final Map<Long, Waiting> waiting = new HashMap<>();
     private Calls.Builder unsent = Calls.newBuilder();
     private long lastNumber;
-    private int bytes;
     private boolean isOpen;
     private boolean isRetired;
 
-    private record Waiting(int bytes, Future<?> timeout, CompletableFuture<CallAnswers.Answer> answer) {}
+    private record Waiting(Future<?> timeout, CompletableFuture<CallAnswers.Answer> answer) {}
 
     /**
      * Creates a stream that is not open yet.
@@ -77,15 +73,9 @@ final class ForwardStream {
     /** {@return the response; null if the stream does not take the call, which then needs a call of its own} */
     <Q, A> @Nullable CompletionStage<A> send(MethodDescriptor<Q, A> method, Q request, Duration timeLeft) {
         MessageLite message = (MessageLite) request;
-        int size = message.getSerializedSize();
         CompletableFuture<CallAnswers.Answer> answer = new CompletableFuture<>();
         synchronized (this) {
-            if (!isOpen
-                    || isRetired
-                    || size > MAX_CALL_BYTES
-                    || waiting.size() >= MAX_CALLS
-                    || bytes + size > MAX_BYTES
-                    || !call.isReady()) {
+            if (!isOpen || isRetired || waiting.size() >= MAX_CALLS || !call.isReady()) {
                 return null;
             }
             long number = ++lastNumber;
@@ -94,11 +84,10 @@ final class ForwardStream {
                 if (unsent.getCallsCount() == 0) {
                     thread.execute(this::flush);
                 }
-                waiting.put(number, new Waiting(size, timeout, answer));
+                waiting.put(number, new Waiting(timeout, answer));
             } catch (RejectedExecutionException e) {
                 return null; // the node stops
             }
-            bytes += size;
             unsent.addCalls(Calls.Call.newBuilder()
                     .setNumber(number)
                     .setMethod(method.getFullMethodName())
@@ -144,7 +133,6 @@ final class ForwardStream {
         boolean isDone;
         synchronized (this) {
             taken = waiting.remove(number);
-            bytes -= taken == null ? 0 : taken.bytes;
             isDone = isRetired && waiting.isEmpty();
         }
         if (taken != null) {

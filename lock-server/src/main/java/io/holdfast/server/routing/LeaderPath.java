@@ -1,14 +1,11 @@
 package io.holdfast.server.routing;
 
-import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.core.LockTable;
-import io.holdfast.server.access.Admission;
-import io.holdfast.server.access.Caller;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.health.RequestProbe;
@@ -28,8 +25,6 @@ import java.util.function.LongSupplier;
  * which passes the proposer of the leader and writes nothing to the log. Nodes of all versions know its method.
  */
 public final class LeaderPath implements RequestProbe.Path {
-    /** Not {@link LeaderRouter#OWN_REQUEST}, because that has a connection of its own. */
-    private static final Context LIKE_A_CLIENT = Context.ROOT.withValue(Admission.CURRENT, () -> Caller.NODE);
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
@@ -62,7 +57,7 @@ public final class LeaderPath implements RequestProbe.Path {
     @Override
     public CompletionStage<Optional<RequestProbe.Failure>> send(Duration timeout) {
         Result result = new Result();
-        LeaderRouter.withTimeout(LIKE_A_CLIENT, timeout.toMillis())
+        LeaderRouter.withTimeout(LeaderRouter.OWN_REQUEST, timeout.toMillis())
                 .run(() -> router.read(
                         ClusterServiceGrpc.getListMembersMethod(),
                         ListMembersRequest.getDefaultInstance(),

@@ -15,7 +15,9 @@ import io.holdfast.server.access.Admission;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
-import io.holdfast.server.net.ClientConnectionMemory;
+import io.holdfast.server.overload.Classification;
+import io.holdfast.server.overload.RequestMemory;
+import io.holdfast.server.overload.Reservation;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.v1.ErrorReason;
@@ -31,7 +33,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -131,7 +132,9 @@ public final class LeaderRouter {
         route(method, request, out, () -> {
             Command command = toCommand.apply(request);
             UnaryOperator<Command> fromCaller = fromCaller();
-            return Operation.write(() -> store.submit(fromCaller.apply(command)).thenApply(toResponse));
+            Classification classification = Classification.current();
+            return Operation.write(() ->
+                    store.submit(fromCaller.apply(command), classification).thenApply(toResponse));
         });
     }
 
@@ -150,7 +153,8 @@ public final class LeaderRouter {
             Function<Answer<T>, A> toResponse) {
         route(method, request, out, () -> {
             Function<LockTable, T> query = toQuery.apply(request);
-            return Operation.read(() -> store.read(query).thenApply(toResponse));
+            Classification classification = Classification.current();
+            return Operation.read(() -> store.read(query, classification).thenApply(toResponse));
         });
     }
 
@@ -163,7 +167,9 @@ public final class LeaderRouter {
             Function<Answer<T>, A> toResponse) {
         route(method, request, out, () -> {
             Function<LockTable, T> query = toQuery.apply(request);
-            return Operation.read(() -> store.readAfterTick(query).thenApply(toResponse));
+            Classification classification = Classification.current();
+            return Operation.read(
+                    () -> store.readAfterTick(query, classification).thenApply(toResponse));
         });
     }
 
@@ -242,7 +248,7 @@ public final class LeaderRouter {
             out.onError(StatusMapper.of(e, method.getFullMethodName()));
             return;
         }
-        Call<Q, A> call = new Call<>(method, request, operation, out, false);
+        Call<Q, A> call = new Call<>(method, request, operation, out, Classification.current(), false);
         if (out instanceof ServerCallStreamObserver<?> client) {
             AtomicReference<@Nullable Call<Q, A>> awaited = call.awaited;
             client.setOnCancelHandler(() -> awaited.set(null));
@@ -251,39 +257,37 @@ public final class LeaderRouter {
     }
 
     /**
-     * Executes an operation of this node on the leader. A follower sends it on its one stream to the leader.
+     * Executes an operation of this node on the leader. A follower sends it on a stream to the leader if it is small.
      *
      * @param method does not wait for a lock, and has a small response
      */
     public <Q, A> void routeOnStream(
-            MethodDescriptor<Q, A> method, Q request, StreamObserver<A> out, Operation<A> operation) {
-        attempt(new Call<>(method, request, operation, out, true));
+            MethodDescriptor<Q, A> method,
+            Q request,
+            StreamObserver<A> out,
+            Classification classification,
+            Operation<A> operation) {
+        attempt(new Call<>(method, request, operation, out, classification, true));
     }
 
     private <Q, A> void attempt(Call<Q, A> call) {
-        AtomicReference<@Nullable Call<Q, A>> awaited = call.awaited;
-        ClientConnectionMemory client = ClientConnectionMemory.OF_CALL.get(call.context);
-        // An acquire that waits for a lock would keep its place for too long.
-        if (client == null
-                || call.isForwarded
-                || call.isOnStream
-                || !call.operation.maxWait().isZero()
-                || cluster.isLeading()) {
-            var unused = start(call, response -> {});
+        if (!call.needsWindow() || cluster.isLeading()) {
+            start(call, () -> {});
             return;
         }
-        ForwardTurns turns = peers.turnsOf(call.method);
-        int bytes = sizeOf(call.request);
-        turns.add(client, bytes, () -> startInTurn(awaited.get(), response -> turns.ended(bytes, sizeOf(response))));
+        AtomicReference<@Nullable Call<Q, A>> awaited = call.awaited;
+        Reservation memory = call.classification.memory();
+        memory.retain();
+        peers.windowFor(call.classification).add(call.classification.client(), memory.bytes(), onEnd -> {
+            memory.release();
+            startAfterWindow(awaited.get(), onEnd);
+        });
     }
 
-    private static int sizeOf(@Nullable Object message) {
-        return message instanceof MessageLite it ? it.getSerializedSize() : -1;
-    }
-
-    private <Q, A> boolean startInTurn(@Nullable Call<Q, A> call, Consumer<@Nullable A> onEnd) {
+    private <Q, A> void startAfterWindow(@Nullable Call<Q, A> call, Runnable onEnd) {
         if (call == null) {
-            return false;
+            onEnd.run();
+            return;
         }
         if (System.nanoTime() - call.arrivedNanos
                 > peers.timeout().plus(leaderWait).toNanos()) {
@@ -292,26 +296,28 @@ public final class LeaderRouter {
                     null,
                     ApiException.because(
                             ErrorReason.OVERLOADED,
-                            "too many such requests wait at node " + nodeId + " for the leader; try again later"));
-            return false;
+                            "too many requests wait at node " + nodeId + " for the leader; try again later"));
+            onEnd.run();
+            return;
         }
         // A forwarded call ends with the context in which it is created.
         Context before = call.context.attach();
         try {
-            return start(call, onEnd);
+            start(call, onEnd);
         } finally {
             call.context.detach(before);
         }
     }
 
-    /** {@return whether the call is under way, so that {@code onEnd} will get its response, or null} */
-    private <Q, A> boolean start(Call<Q, A> call, Consumer<@Nullable A> onEnd) {
+    /** Makes one attempt, and runs {@code onEnd} after it. */
+    private <Q, A> void start(Call<Q, A> call, Runnable onEnd) {
         if (call.isOver()) {
             // A call on a stream has no timer that would end it.
             call.fail(Status.DEADLINE_EXCEEDED
                     .withDescription("the time of the request ended while it waited at node " + nodeId)
                     .asRuntimeException());
-            return false;
+            onEnd.run();
+            return;
         }
         try {
             AtomicReference<@Nullable Call<Q, A>> awaited = call.awaited;
@@ -319,13 +325,12 @@ public final class LeaderRouter {
                 try {
                     ended(awaited.get(), response, failure);
                 } finally {
-                    onEnd.accept(response);
+                    onEnd.run();
                 }
             });
-            return true;
         } catch (RuntimeException e) {
             ended(call, null, e);
-            return false;
+            onEnd.run();
         }
     }
 
@@ -335,7 +340,7 @@ public final class LeaderRouter {
         }
         try {
             if (failure == null) {
-                if (!hasSuccess.get() && !call.isOnStream && call.context != OWN_REQUEST) {
+                if (!hasSuccess.get() && !call.isOnStream && !call.classification.isRenewal()) {
                     hasSuccess.set(true);
                 }
                 call.answer(Objects.requireNonNull(response));
@@ -348,8 +353,8 @@ public final class LeaderRouter {
     }
 
     /**
-     * {@return whether the leader has answered a call since this method was last called} Streams and the renewals of
-     * this node do not count, because their connections can work while that of all other calls does not.
+     * {@return whether the leader has answered a call since this method was last called} Streams and renewals do not
+     * count, because they can work while all other calls fail.
      */
     boolean takeSuccess() {
         return hasSuccess.getAndSet(false);
@@ -374,16 +379,22 @@ public final class LeaderRouter {
         if (leader.isEmpty()) {
             throw ApiException.because(ErrorReason.NO_LEADER, "node " + nodeId + " knows no leader");
         }
-        if (call.isOnStream && call.context != OWN_REQUEST) {
+        if (call.isOnStream && call.isSparse()) {
             return peers.forwardOnStream(
-                    leader.get(), call.method, call.request, call.timeLeft(peers.timeout()), onBehalf);
+                    leader.get(),
+                    call.method,
+                    call.request,
+                    call.classification,
+                    call.route(),
+                    call.timeLeft(peers.timeout()),
+                    onBehalf);
         }
         return peers.forward(
                 leader.get(),
                 call.method,
                 call.request,
-                call.context == OWN_REQUEST,
-                !wait.isZero(),
+                call.classification,
+                call.route(),
                 call.timeLeft(peers.timeout().plus(wait)),
                 PeerForwarder.withOrigin(onBehalf, call.context));
     }
@@ -444,6 +455,7 @@ public final class LeaderRouter {
         final MethodDescriptor<Q, A> method;
         final Q request;
         final Operation<A> operation;
+        final Classification classification;
         final boolean isOnStream;
         final boolean isForwarded = PeerForwarder.isForwarded();
         final long arrivedNanos = System.nanoTime();
@@ -462,12 +474,41 @@ public final class LeaderRouter {
                 Q request,
                 Operation<A> operation,
                 StreamObserver<A> out,
+                Classification classification,
                 boolean isOnStream) {
+            this.classification = classification;
             this.isOnStream = isOnStream;
             this.method = method;
             this.request = request;
             this.operation = operation;
             this.out = out;
+        }
+
+        /** {@return whether the call is small, and its client has no others of its kind under way} */
+        boolean isSparse() {
+            return isOnStream
+                    ? ((MessageLite) request).getSerializedSize() <= RequestMemory.SMALL_BYTES
+                    : classification.memory().isSparse();
+        }
+
+        /**
+         * An acquire that waits for a lock would keep its place for too long, and so would the expensive commands of a
+         * door. A connection of a door has only one call under way anyway.
+         */
+        boolean needsWindow() {
+            return !isForwarded
+                    && !isOnStream
+                    && !isSparse()
+                    && operation.maxWait().isZero();
+        }
+
+        ForwardRoute route() {
+            // The window limits other renewals, but not the long pipelines of doors.
+            if (classification.isRenewal()
+                    && (isSparse() || !isOnStream || classification.equals(Classification.NODE_RENEWAL))) {
+                return ForwardRoute.RENEWALS;
+            }
+            return isSparse() ? ForwardRoute.SPARSE : ForwardRoute.BULK;
         }
 
         /** {@return how long the client still waits, or the given time if that is shorter} */

@@ -24,36 +24,27 @@ import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.net.ClientEntry;
-import io.holdfast.v1.CallAnswers;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.v1.CallServiceGrpc;
-import io.holdfast.v1.Calls;
 import io.holdfast.v1.ClusterServiceGrpc;
 import io.holdfast.v1.ErrorReason;
 import io.holdfast.v1.GetNodeStatusRequest;
 import io.holdfast.v1.GetNodeStatusResponse;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Forwards requests to other nodes and returns their responses. Thread safe. */
@@ -71,35 +62,29 @@ public final class PeerForwarder implements AutoCloseable {
     private static final Metadata.Key<String> WRONG_NODE =
             Metadata.Key.of("holdfast-wrong-node", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Marks a request that a node sends for many clients together, such as the renewal of their sessions. */
-    public static final Metadata.Key<String> OWN_REQUEST =
-            Metadata.Key.of("holdfast-own-request", Metadata.ASCII_STRING_MARSHALLER);
-
     private static final CallOptions.Key<String> ORIGIN = CallOptions.Key.create("holdfast-origin");
 
     private static final long STATUS_TIMEOUT_MILLIS = 1_000;
     private static final long CLOSE_NANOS = 300_000_000;
 
-    /** The shortest time between two attempts to open the stream to a node. */
-    private static final long REOPEN_NANOS = 100_000_000;
+    /** The time between two calls that keep a connection open. */
+    private static final long KEEP_NANOS = 5_000_000_000L;
 
     private final Duration timeout;
     private final int maxCallsPerConnection;
-    private final EventLoopGroup ioThreads;
-
-    /** Serves the streams and the node's own renewals, which must not wait for floods of calls or large responses. */
-    private final EventLoop streamThread;
-
+    private final Map<ForwardRoute, EventLoop> threads = new EnumMap<>(ForwardRoute.class);
     private final DoorSecurity security;
     private final String nodeId;
     private final Cluster cluster;
 
     // By endpoint: a member with a new address gets a new connection.
-    private final Map<String, Peer> peers = new ConcurrentHashMap<>();
+    private final Map<String, ForwardPeer> peers = new ConcurrentHashMap<>();
 
-    private final Map<String, ForwardTurns> turns = new ConcurrentHashMap<>();
-    private final ExecutorService backlogThread =
-            Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-backlog"));
+    private final ForwardWindow renewalWindow;
+    private final ForwardWindow bulkWindow;
+
+    /** Only for the thread that calls {@link #keepConnections}. */
+    private long keptNanos = System.nanoTime() - KEEP_NANOS;
 
     /**
      * Creates a forwarder without connections.
@@ -118,8 +103,11 @@ public final class PeerForwarder implements AutoCloseable {
             DoorSecurity security) {
         this.maxCallsPerConnection = maxCallsPerConnection;
         this.timeout = timeout;
-        this.ioThreads = ioThreads;
-        this.streamThread = ioThreads.next();
+        for (ForwardRoute route : ForwardRoute.values()) {
+            threads.put(route, ioThreads.next());
+        }
+        this.renewalWindow = new ForwardWindow(thread(ForwardRoute.RENEWALS));
+        this.bulkWindow = new ForwardWindow(thread(ForwardRoute.BULK));
         this.security = security;
         this.nodeId = nodeId;
         this.cluster = cluster;
@@ -131,14 +119,18 @@ public final class PeerForwarder implements AutoCloseable {
         return origin.isEmpty() ? options : options.withOption(ORIGIN, origin);
     }
 
-    private ClientInterceptor marker(Cluster.Member member, boolean isOwn, CallOptions options) {
+    private ClientInterceptor marker(
+            Cluster.Member member, @Nullable String client, boolean isRenewal, CallOptions options) {
         Metadata headers = new Metadata();
         String origin = options.getOption(ORIGIN);
         if (origin != null) {
             headers.put(ClientEntry.FORWARDED_ORIGIN, origin.getBytes(StandardCharsets.ISO_8859_1));
         }
-        if (isOwn) {
-            headers.put(OWN_REQUEST, nodeId);
+        if (client != null) {
+            headers.put(Classification.CLIENT_HEADER, client);
+        }
+        if (isRenewal) {
+            headers.put(Classification.RENEWAL_HEADER, nodeId);
         }
         headers.put(AccessControl.FORWARDED_BY, nodeId);
         headers.put(TO_NODE, member.id());
@@ -192,8 +184,12 @@ public final class PeerForwarder implements AutoCloseable {
         return IS_FORWARDED.get();
     }
 
-    ForwardTurns turnsOf(MethodDescriptor<?, ?> method) {
-        return turns.computeIfAbsent(method.getFullMethodName(), it -> new ForwardTurns(backlogThread));
+    private EventLoop thread(ForwardRoute route) {
+        return Objects.requireNonNull(threads.get(route));
+    }
+
+    ForwardWindow windowFor(Classification classification) {
+        return classification.isRenewal() ? renewalWindow : bulkWindow;
     }
 
     AccessControl access() {
@@ -207,8 +203,6 @@ public final class PeerForwarder implements AutoCloseable {
     /**
      * Forwards a request.
      *
-     * @param isOwn see {@link #OWN_REQUEST}
-     * @param canWait whether the request can wait for a lock
      * @param options name the client of the request, see {@link io.holdfast.server.access.AccessControl#confirm}
      * @return the response; or a failure: the error of the other node, {@link ErrorReason#NO_LEADER} if the request was
      *     certainly not sent, or {@link ErrorReason#OUTCOME_UNKNOWN}
@@ -217,23 +211,22 @@ public final class PeerForwarder implements AutoCloseable {
             Cluster.Member member,
             MethodDescriptor<Q, A> method,
             Q request,
-            boolean isOwn,
-            boolean canWait,
+            Classification classification,
+            ForwardRoute route,
             Duration timeLeft,
             CallOptions options) {
-        Peer peer = peer(member);
-        String kind = isOwn ? OWN_REQUEST.name() : method.getFullMethodName();
-        ForwardConnections.Connection connection = peer.connectionsFor(kind).enter(canWait);
+        ForwardPeer peer = peer(member);
+        ForwardConnections.Connection connection = peer.connections(route).enter();
         Forwarded<A> forwarded = new Forwarded<>("the leader", member);
         ClientCall<Q, A> call = newCall(
-                marker(member, isOwn, options),
+                marker(member, classification.client(), classification.isRenewal(), options),
                 connection.channel(),
                 method,
                 timeLeft,
                 options.withStreamTracerFactory(forwarded));
         peer.start(call, () -> ClientCalls.asyncUnaryCall(call, request, forwarded));
         return forwarded.response.whenComplete((response, failure) -> {
-            peer.calls.remove(call);
+            peer.ended(call);
             connection.leave(forwarded.wasCancelled);
             if (failure instanceof StatusRuntimeException refusal
                     && refusal.getTrailers() != null
@@ -244,21 +237,29 @@ public final class PeerForwarder implements AutoCloseable {
     }
 
     /**
-     * Like {@link #forward}, on the one stream to that node. A request that the stream does not take gets a call of its
+     * Like {@link #forward}, on the one stream of the route. A request that the stream does not take gets a call of its
      * own. The method must not wait for a lock, and must have a small response.
      */
     <Q, A> CompletionStage<A> forwardOnStream(
-            Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeLeft, CallOptions options) {
-        Peer peer = peer(member);
+            Cluster.Member member,
+            MethodDescriptor<Q, A> method,
+            Q request,
+            Classification classification,
+            ForwardRoute route,
+            Duration timeLeft,
+            CallOptions options) {
+        ForwardPeer peer = peer(member);
         // The headers of a stream count for all its calls.
         Object headers = List.of(member.id(), cluster.clusterId(), access().credentialsOf(options));
         ForwardStream stream = peer.streamFor(
+                route,
                 headers,
-                channel -> ClientInterceptors.intercept(channel, marker(member, false, options))
+                channel -> ClientInterceptors.intercept(
+                                channel, marker(member, null, classification.isRenewal(), options))
                         .newCall(CallServiceGrpc.getCarryCallsMethod(), options),
                 member.id());
         CompletionStage<A> response = stream == null ? null : stream.send(method, request, timeLeft);
-        return response != null ? response : forward(member, method, request, false, false, timeLeft, options);
+        return response != null ? response : forward(member, method, request, classification, route, timeLeft, options);
     }
 
     /** Like {@link #forward}, for a request to this very member. A change of leader does not cancel it. */
@@ -267,8 +268,8 @@ public final class PeerForwarder implements AutoCloseable {
         Forwarded<A> asked = new Forwarded<>("node", member);
         ClientCalls.asyncUnaryCall(
                 newCall(
-                        marker(member, false, options),
-                        peer(member).connections.first(),
+                        marker(member, null, false, options),
+                        peer(member).connections(ForwardRoute.SPARSE).first(),
                         method,
                         timeLeft,
                         options.withStreamTracerFactory(asked)),
@@ -293,18 +294,7 @@ public final class PeerForwarder implements AutoCloseable {
      * @return the state; fails if the node does not answer within a second, or another node answers
      */
     public CompletionStage<GetNodeStatusResponse> status(Cluster.Member member) {
-        Forwarded<GetNodeStatusResponse> status = new Forwarded<>("node", member);
-        Metadata fromNode = new Metadata(); // so that the member does not list this connection as a client
-        fromNode.put(AccessControl.FORWARDED_BY, nodeId);
-        ClientCalls.asyncUnaryCall(
-                ClientInterceptors.intercept(
-                                peer(member).connections.first(), MetadataUtils.newAttachHeadersInterceptor(fromNode))
-                        .newCall(
-                                ClusterServiceGrpc.getGetNodeStatusMethod(),
-                                CallOptions.DEFAULT.withDeadlineAfter(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)),
-                GetNodeStatusRequest.getDefaultInstance(),
-                status);
-        return status.response.thenApply(answer -> {
+        return askForStatus(member, ForwardRoute.SPARSE).thenApply(answer -> {
             mismatch(member.id(), cluster.clusterId(), answer.getNodeId(), answer.getClusterId())
                     .ifPresent(wrong -> {
                         cluster.reportWrongPeer(wrong);
@@ -312,6 +302,40 @@ public final class PeerForwarder implements AutoCloseable {
                     });
             return answer;
         });
+    }
+
+    private CompletionStage<GetNodeStatusResponse> askForStatus(Cluster.Member member, ForwardRoute route) {
+        Forwarded<GetNodeStatusResponse> status = new Forwarded<>("node", member);
+        Metadata fromNode = new Metadata(); // so that the member does not list this connection as a client
+        fromNode.put(AccessControl.FORWARDED_BY, nodeId);
+        ClientCalls.asyncUnaryCall(
+                ClientInterceptors.intercept(
+                                peer(member).connections(route).first(),
+                                MetadataUtils.newAttachHeadersInterceptor(fromNode))
+                        .newCall(
+                                ClusterServiceGrpc.getGetNodeStatusMethod(),
+                                CallOptions.DEFAULT.withDeadlineAfter(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)),
+                GetNodeStatusRequest.getDefaultInstance(),
+                status);
+        return status.response;
+    }
+
+    /**
+     * Keeps connections to the other members open. After a change of leader, a new one would wait for the handshakes of
+     * all clients that move too (invariant I11). Must be called regularly, by one thread at a time.
+     */
+    public void keepConnections(List<Cluster.Member> members) {
+        if (System.nanoTime() - keptNanos < KEEP_NANOS || !access().knowsPermissions()) {
+            return;
+        }
+        keptNanos = System.nanoTime();
+        for (Cluster.Member member : members) {
+            if (!member.id().equals(nodeId)) {
+                for (ForwardRoute route : ForwardRoute.values()) {
+                    var unused = askForStatus(member, route);
+                }
+            }
+        }
     }
 
     /**
@@ -327,23 +351,15 @@ public final class PeerForwarder implements AutoCloseable {
         });
     }
 
-    private Peer peer(Cluster.Member member) {
+    private ForwardPeer peer(Cluster.Member member) {
         return peers.computeIfAbsent(
                 member.endpoint(),
-                endpoint -> new Peer(
-                        streamThread,
-                        this::otherThread,
-                        threads -> new ForwardConnections(endpoint, threads, security, maxCallsPerConnection)));
-    }
-
-    private synchronized EventLoop otherThread() {
-        EventLoop next = ioThreads.next();
-        return next.equals(streamThread) ? ioThreads.next() : next;
+                endpoint -> new ForwardPeer(
+                        route -> new ForwardConnections(endpoint, thread(route), security, maxCallsPerConnection)));
     }
 
     @Override
     public void close() {
-        backlogThread.shutdownNow();
         List<ManagedChannel> channels = peers.values().stream()
                 .flatMap(peer -> peer.shutDown().stream())
                 .toList();
@@ -355,106 +371,6 @@ public final class PeerForwarder implements AutoCloseable {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return;
-            }
-        }
-    }
-
-    /** The requests that are under way to one node. */
-    private static final class Peer {
-        final ForwardConnections connections;
-        final Set<ClientCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
-        private final Supplier<ForwardConnections> open;
-        private final AtomicInteger cancellations = new AtomicInteger();
-
-        private final EventLoop streamThread;
-        private final ForwardConnections ofStream;
-        private final ForwardConnections ofOwnRequests;
-
-        // This object's lock guards the fields below.
-        private final Map<String, ForwardConnections> byKind = new HashMap<>();
-        private boolean isShutDown;
-
-        private @Nullable ForwardStream stream;
-        private Object streamHeaders = "";
-        private long streamOpenedNanos = System.nanoTime() - REOPEN_NANOS;
-
-        Peer(EventLoop streamThread, Supplier<EventLoop> others, Function<EventLoop, ForwardConnections> open) {
-            this.open = () -> open.apply(others.get());
-            this.connections = open.apply(others.get());
-            this.streamThread = streamThread;
-            this.ofStream = open.apply(streamThread);
-            this.ofOwnRequests = open.apply(streamThread);
-        }
-
-        /** {@return the stream with these headers; null if there is none now. A new one is then being opened} */
-        @Nullable
-        ForwardStream streamFor(Object headers, Function<Channel, ClientCall<Calls, CallAnswers>> newCall, String id) {
-            ForwardStream replaced;
-            ForwardStream opened;
-            synchronized (this) {
-                replaced = stream;
-                if (replaced != null && streamHeaders.equals(headers) && !replaced.isRetired()) {
-                    return replaced;
-                }
-                if (isShutDown || System.nanoTime() - streamOpenedNanos < REOPEN_NANOS) {
-                    return null;
-                }
-                // A call would end with the context in which it is created.
-                Context before = Context.ROOT.attach();
-                try {
-                    opened = new ForwardStream(newCall.apply(ofStream.first()), streamThread, id);
-                    opened.open();
-                } finally {
-                    Context.ROOT.detach(before);
-                }
-                stream = opened;
-                streamHeaders = headers;
-                streamOpenedNanos = System.nanoTime();
-            }
-            if (replaced != null) {
-                replaced.retire();
-            }
-            return null;
-        }
-
-        /** A connection sends its calls in their order, so a renewal must not share it with a flood (invariant I8). */
-        ForwardConnections connectionsFor(String kind) {
-            if (kind.equals(OWN_REQUEST.name())) {
-                return ofOwnRequests;
-            }
-            if (!connections.isBusy()) {
-                return connections;
-            }
-            synchronized (this) {
-                return isShutDown ? connections : byKind.computeIfAbsent(kind, it -> open.get());
-            }
-        }
-
-        synchronized List<ManagedChannel> shutDown() {
-            isShutDown = true;
-            return Stream.concat(Stream.of(connections, ofStream, ofOwnRequests), byKind.values().stream())
-                    .flatMap(it -> it.shutDown().stream())
-                    .toList();
-        }
-
-        void start(ClientCall<?, ?> call, Runnable start) {
-            int before = cancellations.get();
-            start.run();
-            calls.add(call);
-            if (cancellations.get() != before) {
-                call.cancel("the leader changed", null); // cancelCalls may have missed it
-            }
-        }
-
-        void cancelCalls(String reason) {
-            cancellations.incrementAndGet();
-            calls.forEach(call -> call.cancel(reason, null));
-            ForwardStream open;
-            synchronized (this) {
-                open = stream;
-            }
-            if (open != null) {
-                open.cancel(reason);
             }
         }
     }

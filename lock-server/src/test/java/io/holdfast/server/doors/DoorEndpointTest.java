@@ -21,6 +21,7 @@ import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.value.RedisReply;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.v1.ErrorReason;
 import java.util.List;
@@ -58,9 +59,11 @@ class DoorEndpointTest {
                 .door
                 .doorEndpoints()
                 .getFirst()
-                .execute(commands.stream()
-                        .map(it -> new Command.OnKeyspace("redis", ReplicatedKeyspace.encode(it)))
-                        .toList())
+                .execute(
+                        commands.stream()
+                                .map(it -> new Command.OnKeyspace("redis", ReplicatedKeyspace.encode(it)))
+                                .toList(),
+                        Classification.NODE)
                 .toCompletableFuture()
                 .join()
                 .stream()
@@ -85,8 +88,10 @@ class DoorEndpointTest {
         return follower.door
                 .doorEndpoints()
                 .getFirst()
-                .execute(List.of(new Command.OnKeyspace(
-                        "redis", ReplicatedKeyspace.encode(List.of(command)), Optional.of(id), false)))
+                .execute(
+                        List.of(new Command.OnKeyspace(
+                                "redis", ReplicatedKeyspace.encode(List.of(command)), Optional.of(id), false)),
+                        Classification.NODE)
                 .toCompletableFuture();
     }
 

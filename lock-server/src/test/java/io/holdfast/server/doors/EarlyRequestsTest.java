@@ -2,7 +2,7 @@ package io.holdfast.server.doors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.server.doors.EarlyRequests.Progress;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -16,8 +16,8 @@ class EarlyRequestsTest {
     private static final Duration LEADER_WAIT = Duration.ofSeconds(2);
 
     private Progress progress = Progress.SEEKS_LEADER;
-    private final ConnectionBuffers buffers = new ConnectionBuffers(Long.MAX_VALUE);
-    private final ConnectionBuffers.Account account = buffers.open(() -> {});
+    private final NodeMemory buffers = new NodeMemory(Long.MAX_VALUE);
+    private final NodeMemory.Account account = buffers.open(() -> {});
     private final EmbeddedChannel channel = new EmbeddedChannel();
 
     @BeforeEach

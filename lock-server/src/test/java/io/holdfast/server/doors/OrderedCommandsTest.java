@@ -10,12 +10,13 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
-import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.FrontDoor;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.redis.keyspace.ReplicatedKeyspace;
 import io.holdfast.redis.server.RedisDoor;
 import io.holdfast.redis.value.RedisReply;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.ErrorReason;
 import java.time.Duration;
@@ -61,6 +62,27 @@ class OrderedCommandsTest {
         assertThat(path.calls).isEmpty();
         path.pass(Duration.ofMillis(2));
         assertThat(path.next().commands).hasSize(2);
+    }
+
+    /** The two kinds wait in different queues of the leader, where they could pass each other. */
+    @Test
+    void renewals_and_other_commands_are_never_under_way_together() {
+        for (boolean isLeader : new boolean[] {true, false}) {
+            FakePath path = new FakePath(FeatureLevel.NEWEST);
+            path.isLeader = isLeader;
+            path.renew();
+            path.increment(1);
+            path.renew();
+
+            assertThat(path.calls).hasSize(1);
+            path.next().answer();
+            assertThat(path.next().answer().commands)
+                    .as("the renewal behind another command")
+                    .hasSize(2);
+            path.renew();
+
+            assertThat(path.wereRenewals).containsExactly(true, false, true);
+        }
     }
 
     @Test
@@ -344,9 +366,10 @@ class OrderedCommandsTest {
     private static final class FakePath implements CommandPath {
         final LockTable table = new LockTable(Limits.DEFAULT, List.of(ReplicatedKeyspace.TYPE));
         final LocalReplies localReplies = new LocalReplies();
-        final OrderedCommands commands = new OrderedCommands(this, this, ConnectionBuffers.unlimited());
+        final OrderedCommands commands = new OrderedCommands(this, NodeMemory.unlimited());
         final List<Call> calls = new ArrayList<>();
         final List<Runnable> notAppliedHere = new ArrayList<>();
+        final List<Boolean> wereRenewals = new ArrayList<>();
         final List<Timer> timers = new ArrayList<>();
         boolean isLeader;
         long nanos;
@@ -372,8 +395,19 @@ class OrderedCommandsTest {
 
         CompletableFuture<Bytes> submit(Context context, boolean isInLogOrder) {
             CompletableFuture<Bytes> reply = new CompletableFuture<>();
-            commands.submit(ReplicatedKeyspace.encode(List.of("INCR", "a")), "", context, isInLogOrder, reply);
+            commands.submit(
+                    ReplicatedKeyspace.encode(List.of("INCR", "a")),
+                    "",
+                    Classification.NODE,
+                    context,
+                    isInLogOrder,
+                    reply);
             return reply;
+        }
+
+        void renew() {
+            Bytes command = ReplicatedKeyspace.encode(List.of("PEXPIRE", "a", "100000"));
+            commands.submit(command, "", Classification.NODE_RENEWAL, Context.ROOT, false, new CompletableFuture<>());
         }
 
         Call next() {
@@ -413,14 +447,15 @@ class OrderedCommandsTest {
         }
 
         @Override
-        public CompletionStage<Outcome> executeHere(Command.OnKeyspace command, Object client) {
+        public CompletionStage<Outcome> executeHere(Command.OnKeyspace command, Classification classification) {
             return isLeader
-                    ? execute(List.of(command)).thenApply(List::getFirst)
+                    ? execute(List.of(command), classification).thenApply(List::getFirst)
                     : CompletableFuture.failedFuture(ApiException.because(ErrorReason.NO_LEADER, "test"));
         }
 
         @Override
-        public CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> batch) {
+        public CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> batch, Classification classification) {
+            wereRenewals.add(classification.isRenewal());
             return new Call(this, batch).result;
         }
 

@@ -23,10 +23,11 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
-import io.holdfast.door.ConnectionBuffers;
-import io.holdfast.server.api.GrpcConfig;
+import io.holdfast.door.NodeMemory;
+import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.StrictRequests;
-import io.holdfast.server.net.ClientConnectionMemory;
+import io.holdfast.server.net.ConnectionMemory;
+import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireRequest;
 import io.holdfast.v1.CallAnswers;
@@ -61,6 +62,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -72,14 +74,13 @@ import org.junit.jupiter.api.Test;
 /** The memory of calls under way is limited, and is free again when they end (invariant I8). */
 @Tag("slow")
 class CallMemoryTest {
-    private static final int MAX_BYTES = 256 << 10;
+    private static final int MAX_BYTES = 16 << 20;
 
-    private final TestDoor door = new TestDoor(
-            "n1",
-            new GrpcConfig(
-                    1 << 20, 100, 1_000, Duration.ofSeconds(2), Duration.ofSeconds(10), 1_000, 10_000, MAX_BYTES),
-            0);
+    /** What {@link #nearlyFill} leaves below the high watermark. */
+    private static final int ROOM = 256 << 10;
 
+    private final DoorSecurity security = TestDoor.withMemory(MAX_BYTES);
+    private final TestDoor door = new TestDoor("n1", TestDoor.CONFIG, 0, security);
     private final List<ManagedChannel> others = new ArrayList<>();
 
     @BeforeEach
@@ -93,6 +94,10 @@ class CallMemoryTest {
     void close() {
         others.forEach(ManagedChannel::shutdownNow);
         door.close();
+    }
+
+    private void nearlyFill() {
+        security.access().limits().memory().add(MAX_BYTES / 3 * 2 - ROOM);
     }
 
     private static AcquireRequest large(String name) {
@@ -201,21 +206,49 @@ class CallMemoryTest {
     void waiting_acquires_stop_new_calls_of_their_connection_but_no_renewal_and_no_other_client() {
         var unused = door.locks().acquire(large("job"));
         await().until(() -> door.door.callBytes() == 0);
-        while (door.door.callBytes() < MAX_BYTES) {
-            int before = door.store.commandCount();
-            var never = door.store.answerNextLater();
-            var waiting = LockServiceGrpc.newFutureStub(door.channel).acquire(large("other"));
-            await().pollInterval(Duration.ofMillis(1)).until(() -> door.store.commandCount() > before);
-            assertThat(List.of(never, waiting)).noneMatch(Future::isDone);
-        }
+        nearlyFill();
 
-        assertThat(listOrError()).isEqualTo("OVERLOADED");
+        assertThat(acquireUntilRefused(door.channel)).hasMessageContaining("fill the memory");
+
+        assertThat(listOrError()).as("another method").startsWith("locks: ");
         RenewRequest renew =
                 RenewRequest.newBuilder().setName("job").setOwnerId("A").build();
         assertThat(door.locks().renew(renew).hasRenewed()).isTrue();
         assertThat(forwardRedisCommands()).isEqualTo(ListValue.getDefaultInstance());
         assertThat(otherClient().acquire(Requests.acquire("free", "B").build()).hasGranted())
                 .isTrue();
+    }
+
+    /** {@return the error of the first acquire that does not reach the store} The earlier ones get no answer. */
+    private Throwable acquireUntilRefused(ManagedChannel channel) {
+        door.store.answerAfter(new CompletableFuture<>());
+        while (true) {
+            int before = door.store.commandCount();
+            Future<?> call = LockServiceGrpc.newFutureStub(channel)
+                    .acquire(large("other").toBuilder().setWaitMs(60_000).build());
+            await().pollInterval(Duration.ofMillis(1))
+                    .atMost(Duration.ofSeconds(60))
+                    .until(() -> door.store.commandCount() > before || call.isDone());
+            if (call.isDone()) {
+                door.store.answerAfter(CompletableFuture.completedFuture(true));
+                return call.exceptionNow();
+            }
+        }
+    }
+
+    @Test
+    void a_request_reserves_the_size_of_the_last_answer_to_its_method() {
+        var unused = door.locks().acquire(large("job"));
+        var never = door.store.answerNextLater();
+        await().until(() -> door.door.callBytes() == 0);
+        int before = door.store.commandCount();
+
+        var waiting = LockServiceGrpc.newFutureStub(door.channel)
+                .acquire(Requests.acquire("job", "B").build());
+
+        await().atMost(Duration.ofSeconds(60)).until(() -> door.store.commandCount() > before);
+        assertThat(List.of(never, waiting)).noneMatch(Future::isDone);
+        assertThat(door.store.lastClassification().memory().bytes()).isGreaterThan(4_096);
     }
 
     @Test
@@ -233,71 +266,12 @@ class CallMemoryTest {
             open.add(call);
         }
         assertThat(listOrError()).as("a later call sends the earlier ones").isEqualTo("locks: 1");
-        assertThat(door.door.callBytes()).isGreaterThanOrEqualTo(MAX_BYTES);
+        assertThat(door.door.callBytes()).isGreaterThanOrEqualTo(ROOM);
 
         assertThat(quiet.renew(renewal("job")).hasRenewed()).isTrue();
 
         open.forEach(call -> call.cancel("the client leaves", null));
         await().atMost(Duration.ofSeconds(60)).until(() -> door.door.callBytes() == 0);
-    }
-
-    @Test
-    void the_renewals_of_one_connection_leave_room_for_those_of_others() {
-        var unused = door.locks().acquire(large("job"));
-        List<Future<?>> unanswered = new ArrayList<>();
-        while (unanswered.isEmpty() || !unanswered.getLast().isDone()) {
-            int before = door.store.commandCount();
-            unanswered.add(door.store.answerNextLater());
-            unanswered.add(LockServiceGrpc.newFutureStub(door.channel).renew(renewal("missing")));
-            await().pollInterval(Duration.ofMillis(1))
-                    .until(() -> door.store.commandCount() > before
-                            || unanswered.getLast().isDone());
-        }
-        int before = door.store.commandCount();
-
-        Future<?> ofOther =
-                LockServiceGrpc.newFutureStub(otherClient().getChannel()).renew(renewal("job"));
-
-        await().atMost(Duration.ofSeconds(60)).until(() -> door.store.commandCount() > before || ofOther.isDone());
-        assertThat(door.store.commandCount()).isEqualTo(before + 1);
-    }
-
-    @Test
-    void hundreds_of_connections_leave_room_in_the_reserves_for_a_further_one() {
-        for (MethodDescriptor<?, ?> method :
-                List.of(LockServiceGrpc.getGetLockMethod(), LockServiceGrpc.getRenewMethod())) {
-            CallMemory memory = new CallMemory(64 << 20, headers -> false);
-            Attributes first = newConnection();
-            while (isAccepted(memory, method, first, 100)) {}
-            for (int i = 0; i < 1_000; i++) {
-                Attributes connection = newConnection();
-                while (isAccepted(memory, method, connection, 100)) {}
-            }
-
-            assertThat(isAccepted(memory, method, newConnection(), 100))
-                    .as(method.getFullMethodName())
-                    .isTrue();
-        }
-    }
-
-    private static Attributes newConnection() {
-        return Attributes.newBuilder()
-                .set(ClientConnectionMemory.KEY, ClientConnectionMemory.of(Attributes.EMPTY))
-                .build();
-    }
-
-    private static boolean isAccepted(
-            CallMemory memory, MethodDescriptor<?, ?> method, Attributes connection, int bytes) {
-        UnreadCall call = new UnreadCall();
-        call.attributes = connection;
-        call.method = LockServiceGrpc.getRenewMethod().toBuilder()
-                .setFullMethodName(method.getFullMethodName())
-                .build();
-        long before = memory.usedBytes();
-        var listener = memory.interceptCall(call, new Metadata(), (counted, headers) -> new ServerCall.Listener<>() {});
-        listener.onMessage(renewal("x".repeat(bytes)));
-        listener.onHalfClose();
-        return memory.usedBytes() > before;
     }
 
     @Test
@@ -369,13 +343,14 @@ class CallMemoryTest {
     }
 
     @Test
-    void a_call_counts_in_a_shared_account_only_while_the_node_executes_it() {
-        CallMemory memory = new CallMemory(MAX_BYTES, headers -> false);
+    void a_call_has_a_reservation_only_while_the_node_executes_it() {
+        RequestMemory memory = new RequestMemory(new NodeMemory(MAX_BYTES));
         UnreadCall call = new UnreadCall();
-        ServerCall.Listener<RenewRequest> listener = memory.interceptCall(call, new Metadata(), (counted, headers) -> {
-            call.counted = counted;
-            return new ServerCall.Listener<>() {};
-        });
+        ServerCall.Listener<RenewRequest> listener = new CallMemory(memory, any -> false)
+                .interceptCall(call, new Metadata(), (counted, headers) -> {
+                    call.counted = counted;
+                    return new ServerCall.Listener<>() {};
+                });
         listener.onMessage(renewal("job"));
         assertThat(memory.usedBytes())
                 .as("before the client has ended its side")
@@ -390,14 +365,14 @@ class CallMemoryTest {
 
     @Test
     void each_part_of_a_request_counts_as_much_as_the_buffer_that_it_keeps() {
-        ConnectionBuffers buffers = new ConnectionBuffers(Long.MAX_VALUE);
+        NodeMemory buffers = new NodeMemory(Long.MAX_VALUE);
         UnreadCall call = new UnreadCall();
         call.attributes = Attributes.newBuilder()
-                .set(ClientConnectionMemory.KEY, new ClientConnectionMemory(buffers.open(() -> {}), Runnable::run))
+                .set(ConnectionMemory.KEY, new ConnectionMemory(buffers.open(() -> {}), Runnable::run))
                 .build();
         var parts = CallMemory.incompleteRequests().newServerStreamTracer("method", new Metadata());
         parts.filterContext(Context.ROOT).run(() -> {
-            var unused = new CallMemory(MAX_BYTES, headers -> false)
+            var unused = new CallMemory(new RequestMemory(buffers), headers -> false)
                     .interceptCall(call, new Metadata(), (counted, headers) -> new ServerCall.Listener<>() {});
         });
 
@@ -501,30 +476,21 @@ class CallMemoryTest {
     }
 
     @Test
-    void the_reserve_of_the_leader_is_not_for_a_client_that_uses_much_at_a_follower() {
+    void each_client_of_a_follower_has_its_own_share_at_the_leader() {
         try (TestDoor follower = new TestDoor("n2")) {
             follower.cluster.add(door.member());
             follower.cluster.isLedBy("n1");
-            List<Future<?>> unanswered = new ArrayList<>();
-            while (unanswered.isEmpty() || !unanswered.getLast().isDone()) {
-                int before = door.store.commandCount();
-                unanswered.add(door.store.answerNextLater());
-                unanswered.add(LockServiceGrpc.newFutureStub(follower.channel).acquire(large("other")));
-                await().pollInterval(Duration.ofMillis(1))
-                        .atMost(Duration.ofSeconds(60))
-                        .until(() -> door.store.commandCount() > before
-                                || unanswered.getLast().isDone());
-            }
-            assertThat(unanswered.getLast().exceptionNow()).hasMessageContaining("fill the memory");
-            int before = door.store.commandCount();
+            nearlyFill();
+            assertThat(acquireUntilRefused(follower.channel)).hasMessageContaining("fill the memory");
 
             others.add(NettyChannelBuilder.forAddress("127.0.0.1", follower.door.port())
                     .usePlaintext()
                     .build());
-            Future<?> ofOther = LockServiceGrpc.newFutureStub(others.getLast()).acquire(large("free"));
 
-            await().atMost(Duration.ofSeconds(60)).until(() -> door.store.commandCount() > before || ofOther.isDone());
-            assertThat(door.store.commandCount()).isEqualTo(before + 1);
+            assertThat(LockServiceGrpc.newBlockingStub(others.getLast())
+                            .acquire(large("free"))
+                            .hasGranted())
+                    .isTrue();
         }
     }
 
@@ -598,9 +564,10 @@ class CallMemoryTest {
             request.addWantsBuilder().setName("lock-" + i).setTerms(large("any").getTerms());
         }
 
+        security.access().limits().memory().add(MAX_BYTES - ROOM);
         assertThatThrownBy(() -> door.locks().acquireAll(request.build())).hasMessageContaining("fill the memory");
 
-        await().until(() -> door.door.callBytes() == 0);
+        await().until(() -> door.door.callBytes() == MAX_BYTES - ROOM);
     }
 
     @Test

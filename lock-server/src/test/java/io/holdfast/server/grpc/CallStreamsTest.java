@@ -159,7 +159,7 @@ class CallStreamsTest {
 
     @Test
     void a_stream_does_not_end_between_the_turns_of_a_message_with_many_calls() {
-        int count = 10 * CallStreams.CALLS_PER_TURN + 1;
+        int count = 10 * CallStreams.CALLS_PER_SLICE + 1;
         Calls.Builder message = Calls.newBuilder();
         for (int number = 1; number <= count; number++) {
             message.addCalls(acquire(number, asking("lock-" + number)));

@@ -7,6 +7,7 @@ import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
 import io.holdfast.server.doors.NodeKeyspaces;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** A store that records its requests. It answers as the test defines, or else from its own lock table. Thread safe. */
 public final class FakeStore implements ReplicatedStore {
     final List<Command> commands = new ArrayList<>();
+    private final List<Classification> classifications = new ArrayList<>();
     final List<Duration> blocks = new ArrayList<>();
     volatile Runnable beforeStaleRead = () -> {};
     /** Runs before a read gets the failure of {@link #failNext}. */
@@ -78,21 +80,27 @@ public final class FakeStore implements ReplicatedStore {
         return commands.size();
     }
 
+    public synchronized Classification lastClassification() {
+        return classifications.getLast();
+    }
+
     synchronized Duration lastBlock() {
         return blocks.get(blocks.size() - 1);
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> submit(Command command) {
-        return ask(command, Duration.ZERO);
+    public CompletionStage<Answer<Outcome>> submit(Command command, Classification classification) {
+        return ask(command, Duration.ZERO, classification);
     }
 
     @Override
-    public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block) {
-        return ask(acquire, block);
+    public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block, Classification classification) {
+        return ask(acquire, block, classification);
     }
 
-    private synchronized CompletionStage<Answer<Outcome>> ask(Command command, Duration block) {
+    private synchronized CompletionStage<Answer<Outcome>> ask(
+            Command command, Duration block, Classification classification) {
+        classifications.add(classification);
         commands.add(command);
         blocks.add(block);
         if (nextFailure != null) {
@@ -120,7 +128,8 @@ public final class FakeStore implements ReplicatedStore {
     }
 
     @Override
-    public synchronized <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query) {
+    public synchronized <T> CompletionStage<Answer<T>> read(
+            Function<LockTable, T> query, Classification classification) {
         if (nextFailure != null) {
             beforeFailure.run();
             RuntimeException failure = nextFailure;

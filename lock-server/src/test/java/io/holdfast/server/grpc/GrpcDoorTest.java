@@ -348,8 +348,7 @@ class GrpcDoorTest {
 
     @Test
     void connections_above_the_limit_are_closed_and_the_others_continue_to_work() {
-        GrpcConfig one = new GrpcConfig(
-                1 << 20, 1, 10, Duration.ZERO, Duration.ofSeconds(1), 1_000, 10_000, GrpcConfig.USUAL_CALL_BYTES);
+        GrpcConfig one = new GrpcConfig(1 << 20, 1, 10, Duration.ZERO, Duration.ofSeconds(1), 1_000, 10_000);
         try (TestDoor small = new TestDoor("n1", one, 0)) {
             var first = small.status().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
             ManagedChannel second = NettyChannelBuilder.forAddress("127.0.0.1", small.door.port())

@@ -35,15 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the requests of operators, sent directly or forwarded by another node. */
 class OperationsTest {
-    private static final GrpcConfig CONFIG = new GrpcConfig(
-            1 << 20,
-            100,
-            1_000,
-            Duration.ofSeconds(20),
-            Duration.ofSeconds(20),
-            1_000,
-            10_000,
-            GrpcConfig.USUAL_CALL_BYTES);
+    private static final GrpcConfig CONFIG =
+            new GrpcConfig(1 << 20, 100, 1_000, Duration.ofSeconds(20), Duration.ofSeconds(20), 1_000, 10_000);
     private static final List<Cluster.Member> FOUR =
             List.of(new Cluster.Member("n1", "h1:1", "h1:2"), new Cluster.Member("n4", "h4:7401", "h4:7411"));
 

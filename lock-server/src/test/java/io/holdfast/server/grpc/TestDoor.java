@@ -8,6 +8,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.StatusProto;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.server.access.AccessControl;
+import io.holdfast.server.access.AuditLog;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.Identity;
@@ -15,6 +17,7 @@ import io.holdfast.server.api.convert.WatchEncoder;
 import io.holdfast.server.config.Doors;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.metrics.NodeMetrics;
+import io.holdfast.server.net.ClientLimits;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.watch.WatchConfig;
 import io.holdfast.server.watch.WatchHub;
@@ -32,15 +35,8 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /** A real door on a free port, with a fake store, a fake cluster and a client. */
 public final class TestDoor implements AutoCloseable {
-    static final GrpcConfig CONFIG = new GrpcConfig(
-            1 << 20,
-            100,
-            1_000,
-            Duration.ofSeconds(2),
-            Duration.ofSeconds(10),
-            1_000,
-            10_000,
-            GrpcConfig.USUAL_CALL_BYTES);
+    static final GrpcConfig CONFIG =
+            new GrpcConfig(1 << 20, 100, 1_000, Duration.ofSeconds(2), Duration.ofSeconds(10), 1_000, 10_000);
     static final WatchConfig WATCH = new WatchConfig(5, 8, 64);
 
     public final FakeStore store = new FakeStore();
@@ -57,10 +53,18 @@ public final class TestDoor implements AutoCloseable {
     }
 
     public TestDoor(String nodeId, GrpcConfig config, int port) {
-        this(nodeId, config, port, DoorSecurity.NONE);
+        this(nodeId, config, port, withMemory(64 << 20));
     }
 
-    private TestDoor(String nodeId, GrpcConfig config, int port, DoorSecurity security) {
+    /** {@return no TLS and no permissions, with an account for memory of its own} */
+    public static DoorSecurity withMemory(long bytes) {
+        return DoorSecurity.plain(new AccessControl(
+                Optional.empty(),
+                AuditLog.NONE,
+                new ClientLimits(Optional.empty(), Optional.empty(), bytes, System::nanoTime)));
+    }
+
+    TestDoor(String nodeId, GrpcConfig config, int port, DoorSecurity security) {
         this.nodeId = nodeId;
         this.cluster = new FakeCluster(nodeId);
         this.door = new GrpcDoor(
@@ -90,7 +94,7 @@ public final class TestDoor implements AutoCloseable {
 
     /** A door of a node that leads. */
     public static TestDoor leading() {
-        return leading(DoorSecurity.NONE);
+        return leading(withMemory(64 << 20));
     }
 
     public static TestDoor leading(DoorSecurity security) {

@@ -12,7 +12,7 @@ import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
-import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.HostPort;
 import io.holdfast.server.grpc.TestDoor;
@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HttpDoorTest {
     private static final String CLOSE = "Connection: close\r\n";
     private static final int MAX_CONNECTIONS = 80;
-    private static final int MAX_BODY = 64 << 10;
+    private static final int MAX_BODY = 256 << 10;
     private static final String RELEASE = "{\"owner\": {\"id\": \"A\"}, \"name\": \"a\"}";
 
     private static final int MAX_UNSENT = 32 << 20;
@@ -59,13 +59,14 @@ class HttpDoorTest {
     Path folder;
 
     private Duration requestTimeout = Duration.ofMinutes(5);
-    private final ConnectionBuffers unsent = new ConnectionBuffers(MAX_UNSENT);
+    private final DoorSecurity plain = TestDoor.withMemory(MAX_UNSENT);
+    private final NodeMemory unsent = plain.access().limits().memory();
     private TestDoor grpc;
     private HttpDoor door;
 
     @BeforeEach
     void open() throws IOException {
-        open(DoorSecurity.NONE);
+        open(plain);
     }
 
     private void open(DoorSecurity security) throws IOException {
@@ -76,8 +77,7 @@ class HttpDoorTest {
                 new HttpDoor.Options(new HostPort("127.0.0.1", 0), MAX_CONNECTIONS, MAX_BODY, requestTimeout),
                 grpc.door.localServices(),
                 new StatusPages(new NodeMetrics(), () -> health),
-                security,
-                unsent);
+                security);
     }
 
     /** Only the tests of the request timeout have a short one, so that the others do not depend on speed. */
@@ -187,14 +187,14 @@ class HttpDoorTest {
         assertThat(get("/v1/lock?name=a", long1.repeat(1_000).strip())).startsWith("HTTP/1.1 431 ");
         assertThat(post("/v1/lock/release", " ".repeat(3 << 20), "Content-Type: application/json"))
                 .startsWith("HTTP/1.1 413 ")
-                .contains("REQUEST_TOO_LARGE", "at most 65536 bytes");
+                .contains("REQUEST_TOO_LARGE", "at most 262144 bytes");
         String head = "POST /v1/snapshot HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n";
         String part = "1000\r\n" + " ".repeat(0x1000) + "\r\n";
         assertThat(send(head + "Transfer-Encoding: chunked\r\n\r\n" + part.repeat(100)))
                 .startsWith("HTTP/1.1 413 ");
         assertThat(send(head + "Expect: 100-continue\r\nContent-Length: 99999999\r\n\r\n"))
                 .startsWith("HTTP/1.1 413 ")
-                .contains("at most 65536 bytes");
+                .contains("at most 262144 bytes");
         assertThat(grpc.store.commandCount()).isZero();
     }
 
@@ -238,6 +238,7 @@ class HttpDoorTest {
     @Tag("slow")
     void requests_that_are_not_complete_have_a_limit_together() throws IOException {
         reopenWithTimeout(Duration.ofSeconds(5));
+        unsent.add(MAX_UNSENT / 2 - 10 * MAX_BODY);
         List<Socket> senders = new ArrayList<>();
         String head = "POST /v1/snapshot HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + MAX_BODY + "\r\n\r\n";
         byte[] part = (head + " ".repeat(MAX_BODY - 1)).getBytes(UTF_8);
@@ -256,9 +257,9 @@ class HttpDoorTest {
         try (Socket known = connect()) {
             write(known, change("lock/release", RELEASE));
             assertThat(readThrough(known, "}\n")).startsWith("HTTP/1.1 200 ");
-            write(known, largeRelease(RELEASE));
+            write(known, change("lock/release", " ".repeat(64 << 10) + RELEASE));
             assertThat(readThrough(known, "}\n"))
-                    .as("a large request of a known client")
+                    .as("a request as large as a list of renewals")
                     .startsWith("HTTP/1.1 200 ");
         }
 
@@ -473,9 +474,9 @@ class HttpDoorTest {
     }
 
     /** {@return the accounts of connections that fill the memory together, although each has little of it} */
-    private List<ConnectionBuffers.Account> fillMemory(int freeBytes) {
+    private List<NodeMemory.Account> fillMemory(int freeBytes) {
         int each = 16 << 10;
-        List<ConnectionBuffers.Account> others = IntStream.range(0, (MAX_UNSENT - freeBytes) / each)
+        List<NodeMemory.Account> others = IntStream.range(0, (MAX_UNSENT - freeBytes) / each)
                 .mapToObj(i -> unsent.open(() -> {}))
                 .toList();
         others.forEach(it -> it.add(each));
@@ -485,29 +486,26 @@ class HttpDoorTest {
     @Test
     void a_large_answer_is_refused_while_memory_is_full_and_a_small_one_is_not() throws IOException {
         holdLargeValues(2);
-        List<ConnectionBuffers.Account> others = fillMemory(32 << 10);
+        List<NodeMemory.Account> others = fillMemory(32 << 10);
 
         assertThat(get("/v1/locks")).startsWith("HTTP/1.1 503 ");
         assertThat(get("/v1/lock?name=free")).startsWith("HTTP/1.1 200 ");
-        assertThat(others).noneMatch(ConnectionBuffers.Account::isClosed);
+        assertThat(others).noneMatch(NodeMemory.Account::isClosed);
     }
 
     @Test
     @Tag("slow")
     void unread_answers_count_until_the_limit_closes_their_connection() throws IOException {
         holdLargeValues(8);
-        LongAdder closed = DoorSecurity.NONE
-                .access()
-                .limits()
-                .counts(ClientLimits.Port.HTTP)
-                .tooSlow();
+        LongAdder closed =
+                plain.access().limits().counts(ClientLimits.Port.HTTP).tooSlow();
         long closedBefore = closed.sum();
         try (Socket slow = connect()) {
             write(slow, "GET /v1/locks HTTP/1.1\r\nHost: localhost\r\n\r\n".repeat(500));
 
             await().atMost(Duration.ofMinutes(1)).until(() -> {
                 if (unsent.bytes() > 100_000) {
-                    fillMemory(0).forEach(ConnectionBuffers.Account::close);
+                    fillMemory(0).forEach(NodeMemory.Account::close);
                 }
                 return closed.sum() > closedBefore;
             });

@@ -57,8 +57,8 @@ class DeferringServerChannelTest {
     private void listen(Duration maxSilence) {
         server = new ServerBootstrap()
                 .group(acceptThread, ioThread)
-                .channelFactory(
-                        () -> new DeferringServerChannel(MAX_CONNECTIONS, ClientLimits.Port.CLIENT, limits, maxSilence))
+                .channelFactory(() -> new DeferringServerChannel(
+                        MAX_CONNECTIONS, ClientLimits.Port.CLIENT, limits, Optional.empty(), maxSilence))
                 .childHandler(new Echo())
                 .bind(InetAddress.getLoopbackAddress(), 0)
                 .syncUninterruptibly()

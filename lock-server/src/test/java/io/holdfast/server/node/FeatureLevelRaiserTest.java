@@ -7,6 +7,7 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Outcome;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.Position;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.routing.Cluster;
 import io.holdfast.server.routing.NodeSupport;
@@ -201,7 +202,7 @@ class FeatureLevelRaiserTest {
         boolean refuses;
 
         @Override
-        public CompletionStage<Answer<Outcome>> submit(Command command) {
+        public CompletionStage<Answer<Outcome>> submit(Command command, Classification classification) {
             submitted.add(command);
             if (refuses) {
                 return CompletableFuture.failedFuture(new IllegalStateException("not now"));
@@ -213,12 +214,13 @@ class FeatureLevelRaiserTest {
         }
 
         @Override
-        public CompletionStage<Answer<Outcome>> acquire(Command acquire, Duration block) {
+        public CompletionStage<Answer<Outcome>> acquire(
+                Command acquire, Duration block, Classification classification) {
             throw new AssertionError("nobody acquires here");
         }
 
         @Override
-        public <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query) {
+        public <T> CompletionStage<Answer<T>> read(Function<LockTable, T> query, Classification classification) {
             return CompletableFuture.completedFuture(readStale(query));
         }
 

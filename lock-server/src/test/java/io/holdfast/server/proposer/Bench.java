@@ -12,6 +12,8 @@ import io.holdfast.core.model.RequestId;
 import io.holdfast.core.model.RequestIdentity;
 import io.holdfast.core.model.RequestedLock;
 import io.holdfast.server.doors.NodeKeyspaces;
+import io.holdfast.server.overload.Classification;
+import io.holdfast.server.overload.Reservation;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
 import java.time.Duration;
@@ -172,11 +174,12 @@ final class Bench implements EntryLog, Replica {
     }
 
     CompletableFuture<Answer<Outcome>> submit(Command command) {
-        return proposer.submit(command).toCompletableFuture();
+        return proposer.submit(command, from("test", command instanceof Command.RenewHold))
+                .toCompletableFuture();
     }
 
     CompletableFuture<Answer<Outcome>> ask(Command.Once acquire, Duration block) {
-        return proposer.acquire(acquire, block).toCompletableFuture();
+        return proposer.acquire(acquire, block, from("test", false)).toCompletableFuture();
     }
 
     /** Holds the lock, committed. */
@@ -192,6 +195,10 @@ final class Bench implements EntryLog, Replica {
     /** Submits a command without checking its answer. The table shows the result. */
     void send(Command command) {
         var unused = submit(command);
+    }
+
+    static Classification from(String client, boolean isRenewal) {
+        return new Classification(client, isRenewal, Reservation.NONE);
     }
 
     static NoAnswerException failureOf(CompletableFuture<?> future) {

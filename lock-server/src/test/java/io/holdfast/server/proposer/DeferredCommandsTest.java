@@ -31,7 +31,9 @@ class DeferredCommandsTest {
 
     private CompletableFuture<Answer<Outcome>> send(Object client, String... words) {
         return bench.proposer
-                .submit(new Command.OnKeyspace("redis", ReplicatedKeyspace.encode(List.of(words))), client)
+                .submit(
+                        new Command.OnKeyspace("redis", ReplicatedKeyspace.encode(List.of(words))),
+                        Bench.from(client.toString(), words[0].equals("PEXPIRE")))
                 .toCompletableFuture();
     }
 
@@ -75,7 +77,7 @@ class DeferredCommandsTest {
         var nativeClient = bench.submit(bench.acquire("a", "C", Duration.ofSeconds(10), Duration.ZERO));
 
         assertThat(commitUntil(nativeClient)).isOne();
-        assertThat(commitUntil(innocent)).isOne();
+        assertThat(commitUntil(innocent)).isLessThanOrEqualTo(1);
         assertThat(reply(innocent)).isEqualTo("+OK");
         assertThat(bench.lastEntry().commands())
                 .as("commands that would only be deferred again")
@@ -117,14 +119,33 @@ class DeferredCommandsTest {
     }
 
     @Test
-    void large_commands_of_one_client_do_not_keep_another_one_out() {
+    void a_renewal_runs_in_the_next_entry_beside_many_clients_with_expensive_commands() {
+        commitUntil(send("holder", "SET", "job", "me"));
+        for (int client = 0; client < 200; client++) {
+            flood(client, 1);
+        }
+        bench.pass(Duration.ofMillis(10));
+
         for (int i = 0; i < 20; i++) {
-            var unused = send("A", "ECHO", "x".repeat(1_000_000));
+            var renewal = send("new " + i, "PEXPIRE", "job", "100000");
+
+            assertThat(commitUntil(renewal))
+                    .as("the entry in flight, and its own")
+                    .isEqualTo(2);
+            assertThat(reply(renewal)).isEqualTo(":1");
+            bench.pass(Duration.ofMillis(40));
+        }
+    }
+
+    /** After a change of leader, the work of all clients is unknown. */
+    @Test
+    void the_cheap_script_of_an_unknown_client_passes_expensive_commands_of_other_unknown_ones() {
+        for (int client = 0; client < 200; client++) {
+            flood(client, 1);
         }
 
-        assertThat(Bench.failureOf(send("A", "PING")).why()).isEqualTo(NoAnswerException.Why.OVERLOADED);
-        var release = send("B", "DEL", "v");
-        commitUntil(release);
-        assertThat(reply(release)).isEqualTo(":1");
+        var script = send("holder", "EVAL", "return redis.call('pexpire', KEYS[1], 30000)", "1", "job");
+
+        assertThat(commitUntil(script)).isLessThanOrEqualTo(3);
     }
 }

@@ -5,21 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.LoggedEvent;
 import io.holdfast.core.command.Outcome;
-import io.holdfast.core.model.Bytes;
-import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.HoldMode;
 import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LockName;
+import io.holdfast.door.NodeMemory;
+import io.holdfast.server.overload.Classification;
+import io.holdfast.server.overload.RequestMemory;
+import io.holdfast.server.overload.Reservation;
 import io.holdfast.server.proposer.EntryLog.Fate;
 import io.holdfast.server.proposer.NoAnswerException.Why;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -87,10 +90,12 @@ class ProposerTest {
     @Test
     void expensive_reads_are_spread_over_several_barriers() {
         List<CompletableFuture<Answer<Long>>> reads = Stream.generate(() -> bench.proposer
-                        .read(table -> {
-                            bench.work(Duration.ofMillis(15));
-                            return table.appliedIndex();
-                        })
+                        .read(
+                                table -> {
+                                    bench.work(Duration.ofMillis(15));
+                                    return table.appliedIndex();
+                                },
+                                Classification.NODE)
                         .toCompletableFuture())
                 .limit(3)
                 .toList();
@@ -105,88 +110,51 @@ class ProposerTest {
     }
 
     @Test
-    void waiting_commands_are_refused_when_too_many_answers_of_their_kind_are_not_delivered() {
-        Bench roomy = new Bench(new ProposerConfig(TTL, TTL, Duration.ZERO, TTL, 1_024, 1 << 20, 65_536));
+    void commands_stay_in_the_inbox_while_many_answers_wait_and_a_renewal_passes_both() {
+        Bench roomy = new Bench(new ProposerConfig(TTL, TTL, Duration.ZERO, TTL, 100, 1 << 20, 65_536));
         roomy.lead();
-        List<Runnable> stalled = new ArrayList<>();
-        roomy.answers = stalled::add;
+        roomy.hold("held", "A", TTL);
+        Deque<Runnable> answerThread = new ArrayDeque<>();
+        roomy.answers = answerThread::add;
         var answers = Stream.generate(() -> roomy.submit(roomy.acquire("a", "A", TTL, NO_WAIT)))
-                .limit(3 * AnswerTurns.MAX_WAITING)
+                .limit(1_000)
                 .toList();
 
         roomy.settle();
-        for (int i = 0; i < 12; i++) {
+        for (int i = 0; i < 6; i++) {
             roomy.commit();
+            answerThread.removeLast().run(); // the answers enter the fair queue, which does not run
         }
-
         assertThat(roomy.log.stream().mapToInt(it -> it.commands().size()).sum())
-                .isEqualTo(AnswerTurns.MAX_WAITING);
-        stalled.forEach(Runnable::run);
-        assertThat(Bench.failureOf(answers.getLast()).why()).isEqualTo(Why.OVERLOADED);
-        assertThat(roomy.submit(roomy.acquire("b", "B", TTL, NO_WAIT))).isNotDone();
-    }
+                .isLessThan(420);
 
-    @Test
-    void sets_with_short_names_fill_the_queue_by_their_locks() {
-        Bench roomy = roomyBench();
-        Command set = roomy.acquireAll(
-                "A",
-                TTL,
-                NO_WAIT,
-                IntStream.range(0, 128).mapToObj(i -> "n" + i).toArray(String[]::new));
-
-        long accepted = Stream.generate(() -> roomy.submit(set))
-                .limit(10_000)
-                .filter(it -> !it.isDone())
-                .count();
-
-        assertThat(accepted).isBetween(1_000L, 3_000L);
-    }
-
-    @Test
-    void the_answers_to_sets_that_have_waited_count_until_they_are_delivered() {
-        Bench roomy = roomyBench();
-        roomy.hold("a", "A", TTL);
-        Command set = roomy.acquireAll("B", TTL, LONG, "a", "b");
-        for (int i = 0; i < AnswerTurns.MAX_WAITING; i++) {
-            var unused = roomy.proposer.acquire(set, LONG);
-        }
-        roomy.settle();
+        var renewal = roomy.submit(roomy.renew("held", "A"));
         roomy.commit();
-        roomy.answers = stalled -> {};
-        roomy.send(roomy.release("a", "A"));
         roomy.pass(Duration.ofMillis(100));
-
         roomy.commit();
-
-        assertThat(Bench.failureOf(roomy.submit(set)).why()).isEqualTo(Why.OVERLOADED);
-    }
-
-    private static Bench roomyBench() {
-        Bench roomy = new Bench(new ProposerConfig(TTL, TTL, Duration.ZERO, TTL, 8_192, 4 << 20, 65_536));
-        roomy.lead();
-        roomy.send(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
-        roomy.settle();
-        roomy.commit();
-        return roomy;
+        answerThread.removeLast().run();
+        assertThat(renewal).isDone();
+        assertThat(answers).noneMatch(CompletableFuture::isDone);
     }
 
     @Test
-    void large_commands_fill_the_queue_by_their_bytes_and_renewals_still_enter() {
-        Bench roomy = new Bench(new ProposerConfig(TTL, TTL, Duration.ZERO, TTL, 2_048, 1 << 20, 65_536));
-        roomy.lead();
-        roomy.send(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
-        roomy.settle();
-        roomy.commit();
-        Command large = new Command.OnKeyspace("redis", new Bytes("x".repeat(100_000)));
+    void a_waiting_acquire_keeps_its_memory_until_its_caller_has_left() {
+        RequestMemory memory = new RequestMemory(new NodeMemory(1 << 20));
+        Reservation reserved = Objects.requireNonNull(memory.reserve("B", "acquire", false, 100));
+        bench.hold("a", "A", TTL);
+        var answer = bench.proposer
+                .acquire(bench.acquire("a", "B", TTL, LONG), LONG, new Classification("B", false, reserved))
+                .toCompletableFuture();
 
-        long accepted = Stream.generate(() -> roomy.submit(large))
-                .limit(400)
-                .filter(it -> !it.isDone())
-                .count();
+        reserved.abandon();
+        reserved.release();
+        bench.settle();
+        assertThat(memory.usedBytes()).as("while the command is under way").isEqualTo(100);
 
-        assertThat(accepted).isBetween(160L, 170L);
-        assertThat(roomy.submit(roomy.renew("a", "A"))).isNotDone();
+        bench.commit();
+        bench.pass(Duration.ZERO);
+        assertThat(answer.getNow(null).value()).isInstanceOf(Outcome.Queued.class);
+        assertThat(memory.usedBytes()).isZero();
     }
 
     @Test
@@ -342,7 +310,7 @@ class ProposerTest {
         bench.send(bench.acquire("a", "A", TTL, NO_WAIT));
         bench.settle();
         var read = bench.proposer
-                .read(table -> table.lock(new LockName("b"), 0).isPresent())
+                .read(table -> table.lock(new LockName("b"), 0).isPresent(), Classification.NODE)
                 .toCompletableFuture();
         bench.send(bench.acquire("b", "B", TTL, NO_WAIT));
         bench.commit();
@@ -532,9 +500,11 @@ class ProposerTest {
     @Test
     void a_read_that_throws_fails_alone() {
         var broken = bench.proposer
-                .read(table -> {
-                    throw new IllegalStateException("bug in a query");
-                })
+                .read(
+                        table -> {
+                            throw new IllegalStateException("bug in a query");
+                        },
+                        Classification.NODE)
                 .toCompletableFuture();
         var good = bench.submit(bench.acquire("a", "A", TTL, NO_WAIT));
         bench.settle();

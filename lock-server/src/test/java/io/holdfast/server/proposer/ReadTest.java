@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.LockTable;
 import io.holdfast.core.model.LockName;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.NoAnswerException.Why;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import java.time.Duration;
@@ -68,7 +69,7 @@ class ReadTest {
         bench.pass(Duration.ofMillis(700));
 
         var read = bench.proposer
-                .read(table -> table.lock(new LockName("a"), 0).orElseThrow())
+                .read(table -> table.lock(new LockName("a"), 0).orElseThrow(), Classification.NODE)
                 .toCompletableFuture();
         bench.settle();
         bench.confirm();
@@ -83,7 +84,8 @@ class ReadTest {
         bench.hold("a", "A", Duration.ofMillis(500));
         bench.work(Duration.ofMillis(500));
 
-        var read = bench.proposer.read(LockTable::lockCount).toCompletableFuture();
+        var read =
+                bench.proposer.read(LockTable::lockCount, Classification.NODE).toCompletableFuture();
         bench.settle();
         bench.commit();
 
@@ -104,7 +106,9 @@ class ReadTest {
 
     @Test
     void a_read_of_the_history_gets_an_entry() {
-        var read = bench.proposer.readAfterTick(LockTable::appliedIndex).toCompletableFuture();
+        var read = bench.proposer
+                .readAfterTick(LockTable::appliedIndex, Classification.NODE)
+                .toCompletableFuture();
         bench.settle();
         bench.commit();
 
@@ -144,7 +148,7 @@ class ReadTest {
         bench.send(bench.acquire("a", "A", TTL, Duration.ZERO));
         bench.settle();
         var read = bench.proposer
-                .read(table -> table.lock(new LockName("a"), 0).isPresent())
+                .read(table -> table.lock(new LockName("a"), 0).isPresent(), Classification.NODE)
                 .toCompletableFuture();
 
         bench.apply(bench.lastEntry());
@@ -185,6 +189,6 @@ class ReadTest {
     }
 
     private CompletableFuture<Answer<Long>> read() {
-        return bench.proposer.read(LockTable::appliedIndex).toCompletableFuture();
+        return bench.proposer.read(LockTable::appliedIndex, Classification.NODE).toCompletableFuture();
     }
 }

@@ -61,9 +61,8 @@ class ForwardStreamTest {
     }
 
     @Test
-    void a_large_call_and_a_flood_need_calls_of_their_own() {
+    void a_flood_needs_calls_of_its_own() {
         leader.answer(0, "");
-        assertThat(offer("x".repeat(ForwardStream.MAX_CALL_BYTES))).isNull();
         for (int i = 0; i < ForwardStream.MAX_CALLS; i++) {
             assertThat(offer("a")).isNotNull();
         }

@@ -24,6 +24,7 @@ import io.holdfast.server.api.GrpcConfig;
 import io.holdfast.server.api.LocalCall;
 import io.holdfast.server.grpc.Requests;
 import io.holdfast.server.grpc.TestDoor;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.NoAnswerException.Why;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
@@ -42,6 +43,7 @@ import io.holdfast.v1.ListNodeStatusesRequest;
 import io.holdfast.v1.LockServiceGrpc;
 import io.holdfast.v1.MemberStatus;
 import io.holdfast.v1.Owner;
+import io.holdfast.v1.RenewRequest;
 import io.holdfast.v1.RequestTag;
 import io.netty.channel.DefaultEventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -66,17 +68,10 @@ import org.junit.jupiter.api.Test;
 
 /** Doors of several nodes, and how a request finds the leader through any of them. */
 class LeaderRouterTest {
-    private static final GrpcConfig PATIENT = new GrpcConfig(
-            1 << 20,
-            100,
-            1_000,
-            Duration.ofSeconds(20),
-            Duration.ofSeconds(20),
-            1_000,
-            10_000,
-            GrpcConfig.USUAL_CALL_BYTES);
-    private static final GrpcConfig IMPATIENT = new GrpcConfig(
-            1 << 20, 100, 1_000, Duration.ZERO, Duration.ofSeconds(20), 1_000, 10_000, GrpcConfig.USUAL_CALL_BYTES);
+    private static final GrpcConfig PATIENT =
+            new GrpcConfig(1 << 20, 100, 1_000, Duration.ofSeconds(20), Duration.ofSeconds(20), 1_000, 10_000);
+    private static final GrpcConfig IMPATIENT =
+            new GrpcConfig(1 << 20, 100, 1_000, Duration.ZERO, Duration.ofSeconds(20), 1_000, 10_000);
 
     private final List<TestDoor> doors = new ArrayList<>();
     private TestDoor leader;
@@ -186,7 +181,7 @@ class LeaderRouterTest {
 
     @Test
     void the_backlog_of_a_client_stays_at_the_follower_and_is_answered_in_the_end() throws Exception {
-        int calls = 2 * ForwardTurns.MAX_CALLS;
+        int calls = 2 * ForwardWindow.MAX_CALLS;
         CompletableFuture<Boolean> signal = new CompletableFuture<>();
         leader.store.answerAfter(signal);
         List<Future<AcquireResponse>> responses = new ArrayList<>();
@@ -199,18 +194,50 @@ class LeaderRouterTest {
                 .listLocks(ListLocksRequest.newBuilder().setPageSize(calls).build());
         signal.complete(true);
 
-        assertThat(laterCall.getLocksCount()).isLessThanOrEqualTo(ForwardTurns.MAX_CALLS);
+        assertThat(laterCall.getLocksCount()).isLessThanOrEqualTo(ForwardWindow.MAX_CALLS + 1);
         for (Future<AcquireResponse> response : responses) {
             assertThat(response.get().hasGranted()).isTrue();
         }
         assertThat(leader.store.commandCount()).isEqualTo(calls);
     }
 
+    /** Invariant I11. */
+    @Test
+    void a_renewal_passes_the_backlog_of_a_follower_and_the_leader_learns_its_class_and_its_client() {
+        leader.store.answerAfter(new CompletableFuture<>());
+        for (int i = 0; i < 2 * ForwardWindow.MAX_CALLS; i++) {
+            var unused = LockServiceGrpc.newFutureStub(follower.channel)
+                    .acquire(Requests.acquire("lock-" + i, "A").build());
+        }
+        int underWay = ForwardWindow.MAX_CALLS + 1;
+        await().atMost(Duration.ofSeconds(60)).until(leader.store::commandCount, count -> count == underWay);
+        Classification ofBacklog = leader.store.lastClassification();
+        ManagedChannel holder = NettyChannelBuilder.forAddress("127.0.0.1", follower.door.port())
+                .usePlaintext()
+                .build();
+        try {
+            RenewRequest renew =
+                    RenewRequest.newBuilder().setName("job").setOwnerId("A").build();
+
+            var unused = LockServiceGrpc.newFutureStub(follower.channel).renew(renew);
+            await().atMost(Duration.ofSeconds(60)).until(leader.store::commandCount, count -> count == underWay + 1);
+            assertThat(ofBacklog.isRenewal()).isFalse();
+            assertThat(leader.store.lastClassification().isRenewal()).isTrue();
+            assertThat(leader.store.lastClassification().client()).isEqualTo(ofBacklog.client());
+
+            unused = LockServiceGrpc.newFutureStub(holder).renew(renew);
+            await().atMost(Duration.ofSeconds(60)).until(leader.store::commandCount, count -> count == underWay + 2);
+            assertThat(leader.store.lastClassification().client()).isNotEqualTo(ofBacklog.client());
+        } finally {
+            holder.shutdownNow();
+        }
+    }
+
     @Test
     void a_call_on_a_stream_is_answered_although_its_time_ends_in_the_backlog() {
         leader.store.answerAfter(new CompletableFuture<>());
         Calls.Builder calls = Calls.newBuilder();
-        for (int i = 1; i <= 2 * ForwardTurns.MAX_CALLS; i++) {
+        for (int i = 1; i <= 2 * ForwardWindow.MAX_CALLS; i++) {
             calls.addCallsBuilder()
                     .setNumber(i)
                     .setTimeoutMs(50)
@@ -238,7 +265,7 @@ class LeaderRouterTest {
     @Test
     void acquires_that_wait_with_a_session_unknown_to_the_follower_are_not_held_back() {
         leader.store.answerAfter(new CompletableFuture<>());
-        int calls = 2 * ForwardTurns.MAX_CALLS;
+        int calls = 2 * ForwardWindow.MAX_CALLS;
         AcquireRequest.Builder request = AcquireRequest.newBuilder()
                 .setName("a")
                 .setOwner(Owner.newBuilder().setSessionId(ByteString.copyFromUtf8("sixteen bytes ..")))
@@ -417,8 +444,7 @@ class LeaderRouterTest {
 
     @Test
     void more_waiting_requests_than_one_connection_can_have_do_not_stop_other_forwarded_requests() {
-        GrpcConfig small = new GrpcConfig(
-                1 << 20, 100, 8, Duration.ZERO, Duration.ofMinutes(1), 1_000, 10_000, GrpcConfig.USUAL_CALL_BYTES);
+        GrpcConfig small = new GrpcConfig(1 << 20, 100, 8, Duration.ZERO, Duration.ofMinutes(1), 1_000, 10_000);
         TestDoor first = door("n3", small);
         TestDoor second = door("n4", small);
         introduceAll();
@@ -453,24 +479,23 @@ class LeaderRouterTest {
     }
 
     @Test
-    void a_cancelled_request_keeps_its_place_on_a_connection_and_waiting_ones_leave_room() {
+    void a_cancelled_request_keeps_its_place_on_a_connection() {
         EventLoopGroup threads = new NioEventLoopGroup(1);
         ForwardConnections connections =
-                new ForwardConnections(leader.member().endpoint(), threads, DoorSecurity.NONE, 4);
+                new ForwardConnections(leader.member().endpoint(), threads.next(), DoorSecurity.NONE, 4);
         try {
-            ForwardConnections.Connection first = connections.enter(true);
+            ForwardConnections.Connection first = connections.enter();
             first.leave(false);
-            for (int i = 0; i < 3; i++) {
-                assertThat(connections.enter(true)).isSameAs(first);
+            for (int i = 0; i < 4; i++) {
+                assertThat(connections.enter()).isSameAs(first);
                 first.leave(true);
             }
 
-            assertThat(connections.enter(true)).isNotSameAs(first);
-            assertThat(connections.enter(false)).isSameAs(first);
-            assertThatThrownBy(() -> Stream.generate(() -> connections.enter(true))
-                            .limit(1_000)
+            assertThat(connections.enter()).isNotSameAs(first);
+            assertThatThrownBy(() -> Stream.generate(() -> connections.enter())
+                            .limit(2_000)
                             .toList())
-                    .hasMessageContaining("already forwards 768 requests");
+                    .hasMessageContaining("already forwards 1024 requests");
         } finally {
             var unused = connections.shutDown();
             threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();

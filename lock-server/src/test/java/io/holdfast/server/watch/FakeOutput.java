@@ -1,6 +1,6 @@
 package io.holdfast.server.watch;
 
-import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.NodeMemory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +17,7 @@ final class FakeOutput implements WatchOutput {
     Optional<WatchEnd> end = Optional.empty();
     int room = Integer.MAX_VALUE;
     Runnable afterSend = () -> {};
-    ConnectionBuffers.Account connection = ConnectionBuffers.unlimited();
+    NodeMemory.Account connection = NodeMemory.unlimited();
     private int waitingBytes;
 
     /** Lets the last message leave, and accepts all further ones. */

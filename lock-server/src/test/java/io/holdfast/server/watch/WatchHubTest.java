@@ -1,14 +1,14 @@
 package io.holdfast.server.watch;
 
-import static io.holdfast.door.ConnectionBuffers.LARGE_EVENTS_BYTES;
-import static io.holdfast.door.ConnectionBuffers.SMALL_EVENTS_BYTES;
+import static io.holdfast.door.NodeMemory.LARGE_EVENTS_BYTES;
+import static io.holdfast.door.NodeMemory.SMALL_BYTES;
 import static io.holdfast.server.watch.HubBench.ended;
 import static io.holdfast.server.watch.HubBench.opened;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.command.Event;
 import io.holdfast.core.model.LockName;
-import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.NodeMemory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -215,8 +215,8 @@ class WatchHubTest {
     @Test
     void the_unread_events_of_one_connection_stop_at_half_of_the_memory_and_others_get_small_messages() {
         HubBench large = new HubBench(4_096, 4_096);
-        ConnectionBuffers port = new ConnectionBuffers(4 << 20);
-        ConnectionBuffers.Account crowd = port.open(() -> {});
+        NodeMemory port = new NodeMemory(4 << 20);
+        NodeMemory.Account crowd = port.open(() -> {});
         List<WatchHub.Watch> watches = new ArrayList<>();
         List<FakeOutput> stuck = new ArrayList<>();
         for (int i = 0; i < 2_100; i++) {
@@ -231,11 +231,11 @@ class WatchHubTest {
         Event[] many = new Event[200];
         java.util.Arrays.fill(many, ended("a".repeat(500)));
         large.apply(1, many);
-        assertThat(stuck.getFirst().messages.getLast().length).isGreaterThan(SMALL_EVENTS_BYTES + 64);
+        assertThat(stuck.getFirst().messages.getLast().length).isGreaterThan(SMALL_BYTES + 64);
         assertThat(stuck.getLast().events()).isEmpty();
-        assertThat(port.bytes()).isBetween(2L << 20, (2L << 20) + SMALL_EVENTS_BYTES + 64);
+        assertThat(port.bytes()).isBetween(2L << 20, (2L << 20) + SMALL_BYTES + 64);
         assertThat(quick.events()).hasSize(200);
-        assertThat(quick.messages).allSatisfy(it -> assertThat(it.length).isLessThan(SMALL_EVENTS_BYTES + 64));
+        assertThat(quick.messages).allSatisfy(it -> assertThat(it.length).isLessThan(SMALL_BYTES + 64));
 
         stuck.forEach(FakeOutput::read);
         watches.getFirst().ready();
@@ -243,7 +243,7 @@ class WatchHubTest {
         assertThat(stuck.getLast().events()).hasSize(200);
         large.apply(2, many);
         assertThat(quick.events()).hasSize(400);
-        assertThat(quick.messages).anySatisfy(it -> assertThat(it.length).isGreaterThan(SMALL_EVENTS_BYTES + 64));
+        assertThat(quick.messages).anySatisfy(it -> assertThat(it.length).isGreaterThan(SMALL_BYTES + 64));
     }
 
     @Test

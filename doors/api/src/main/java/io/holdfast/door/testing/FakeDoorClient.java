@@ -1,9 +1,9 @@
 package io.holdfast.door.testing;
 
-import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
+import io.holdfast.door.NodeMemory;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +13,7 @@ public abstract class FakeDoorClient implements DoorClient {
     /** The caller in a cluster without access tokens. */
     protected static final DoorCaller ANYBODY = new DoorCaller("", "", true, List.of(""), List.of(""));
 
-    protected final ConnectionBuffers.Account account;
+    protected final NodeMemory.Account account;
 
     private final Map<String, DoorCaller> callers;
     private String token = "";
@@ -24,7 +24,7 @@ public abstract class FakeDoorClient implements DoorClient {
      * @param account counts its buffers
      * @param callers the callers by access token, which a test can change. If there is any, clients need credentials
      */
-    protected FakeDoorClient(ConnectionBuffers.Account account, Map<String, DoorCaller> callers) {
+    protected FakeDoorClient(NodeMemory.Account account, Map<String, DoorCaller> callers) {
         this.account = account;
         this.callers = callers;
     }

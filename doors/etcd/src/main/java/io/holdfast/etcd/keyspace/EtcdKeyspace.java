@@ -293,25 +293,6 @@ public final class EtcdKeyspace implements HostedKeyspace {
     }
 
     @Override
-    public boolean canAcquire(Bytes encoded) {
-        try {
-            return encoded.length() <= MAX_HOLDER_BYTES && canAcquire(EtcdCommand.parseFrom(encoded.toArray()));
-        } catch (InvalidProtocolBufferException e) {
-            return false; // execute replies with an error
-        }
-    }
-
-    private static boolean canAcquire(EtcdCommand command) {
-        return switch (command.getRequestCase()) {
-            case GRANT, ENQUEUE -> true;
-            case TXN ->
-                command.getTxn().getSuccessList().stream()
-                        .anyMatch(it -> it.getRequestPut().getLease() != 0);
-            default -> false;
-        };
-    }
-
-    @Override
     public OptionalLong nextDeadlineNanos() {
         LeaseRecord next = state.earliestLease();
         return next == null ? OptionalLong.empty() : OptionalLong.of(next.getDeadlineNanos());

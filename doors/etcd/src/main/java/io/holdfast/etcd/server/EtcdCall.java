@@ -6,10 +6,11 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.door.ConnectionBuffers.Counted;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
+import io.holdfast.door.NodeMemory.Counted;
+import io.holdfast.door.RequestClass;
 import io.holdfast.etcd.keyspace.EtcdCode;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.holdfast.etcd.keyspace.EtcdKeyspace;
@@ -292,7 +293,7 @@ final class EtcdCall {
     }
 
     private DoorClient client() {
-        return connection.clientFor(token, method.name());
+        return connection.clientFor(token, method.name(), RequestClass.OTHER);
     }
 
     /** {@return whether the caller can read all keys of a range} If not, writes the refusal to the audit log. */
@@ -372,7 +373,8 @@ final class EtcdCall {
     }
 
     private void execute(EtcdCommand built, Source source, Consumer<EtcdReply> onReply, Consumer<EtcdError> onError) {
-        DoorClient client = client();
+        RequestClass requestClass = built.hasKeepAlive() ? RequestClass.RENEWAL : RequestClass.OTHER;
+        DoorClient client = connection.clientFor(token, method.name(), requestClass);
         // The functions below must not refer to the command itself, so that it is dropped with its connection.
         Counted<EtcdCommand> kept = connection
                 .limits()
@@ -405,7 +407,7 @@ final class EtcdCall {
                         }),
                         connection.thread());
         if (source == Source.LOG) {
-            client.submit(caller -> encode(built, caller), false, answer);
+            client.submit(caller -> encode(built, caller), requestClass, answer);
         } else {
             client.read(caller -> encode(built, caller), source == Source.CURRENT_STATE, answer);
         }

@@ -3,9 +3,11 @@ package io.holdfast.etcd.server;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorContext;
+import io.holdfast.door.RequestClass;
 import io.holdfast.etcd.keyspace.EtcdError;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** What the calls of one connection share. Used only by the thread of the connection. */
 final class EtcdConnection {
@@ -25,9 +26,13 @@ final class EtcdConnection {
     private final boolean hasTls;
     private final LongSupplier nanoTime;
 
-    // Calls with the same token share a client, so that a follower forwards their commands together.
-    private String lastToken = "";
-    private @Nullable DoorClient lastClient;
+    /**
+     * Calls with the same token share a client, so that a follower forwards their commands together. Renewals have
+     * another one, so that they wait for no other command of the connection (invariant I11).
+     */
+    private final Map<RequestClass, SharedClient> shared = new EnumMap<>(RequestClass.class);
+
+    private record SharedClient(String token, DoorClient client) {}
 
     private boolean wasAuthenticated;
     private boolean hasCalls;
@@ -117,9 +122,10 @@ final class EtcdConnection {
      * @param action the method, for the audit log
      * @throws EtcdError.Thrown if the credentials do not suffice, or the node cannot check them
      */
-    DoorClient clientFor(String token, String action) {
-        if (lastClient != null && token.equals(lastToken) && lastClient.caller().isPresent()) {
-            return lastClient;
+    DoorClient clientFor(String token, String action, RequestClass requestClass) {
+        SharedClient last = shared.get(requestClass);
+        if (last != null && token.equals(last.token) && last.client.caller().isPresent()) {
+            return last.client;
         }
         DoorClient fork = forkIfPermissionsAreKnown();
         boolean isValid =
@@ -129,16 +135,13 @@ final class EtcdConnection {
             throw (token.isEmpty() ? EtcdError.NO_USER : EtcdError.INVALID_TOKEN).exception();
         }
         wasAuthenticated = true;
-        lastToken = token;
-        lastClient = fork;
+        shared.put(requestClass, new SharedClient(token, fork));
         return fork;
     }
 
     /** Stops sharing a client after a command with an unknown outcome, because all its later commands would fail. */
     void discard(DoorClient broken) {
-        if (broken.equals(lastClient)) {
-            lastClient = null;
-        }
+        shared.values().removeIf(it -> it.client.equals(broken));
     }
 
     /**

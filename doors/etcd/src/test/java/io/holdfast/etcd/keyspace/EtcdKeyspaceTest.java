@@ -45,7 +45,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -56,23 +55,6 @@ class EtcdKeyspaceTest {
     private final EtcdTable store = new EtcdTable();
 
     // ---- one name is one lock
-
-    @Test
-    void the_steps_of_a_lock_are_told_from_commands_on_data() {
-        Predicate<EtcdCommand.Builder> canAcquire = command ->
-                new EtcdTable().keyspace().canAcquire(Bytes.of(command.build().toByteArray()));
-
-        assertThat(List.of(
-                        EtcdCommands.grantCommand(1, 10),
-                        EtcdCommands.enqueue("job", 1, 1),
-                        EtcdCommands.createIfMissing("job/1", 1)))
-                .allMatch(canAcquire);
-        assertThat(List.of(
-                        EtcdCommands.createIfMissing("data", 0),
-                        EtcdCommands.put("data", "x", 0),
-                        EtcdCommands.command().setRange(EtcdCommands.prefix(""))))
-                .noneMatch(canAcquire);
-    }
 
     @Test
     void the_revision_of_a_key_that_finds_its_lock_free_is_its_token() {

@@ -8,14 +8,15 @@ import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.keyspace.HostedKeyspace;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.DoorSetting;
 import io.holdfast.door.FrontDoor.Refusal;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.door.OpenDoor;
+import io.holdfast.door.RequestClass;
 import io.holdfast.door.testing.FakeDoorClient;
 import io.holdfast.etcd.keyspace.EtcdTable;
 import io.holdfast.etcd.keyspace.KeyRange;
@@ -52,7 +53,7 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
     final Map<String, DoorCaller> callers = new ConcurrentHashMap<>();
 
     final List<String> audit = new CopyOnWriteArrayList<>();
-    final ConnectionBuffers buffers = new ConnectionBuffers(32L << 20);
+    final NodeMemory buffers = new NodeMemory(32L << 20);
     final int port;
 
     final AtomicLong reads = new AtomicLong();
@@ -277,12 +278,13 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
 
     private final class Client extends FakeDoorClient {
 
-        Client(ConnectionBuffers.Account account) {
+        Client(NodeMemory.Account account) {
             super(account, callers);
         }
 
         @Override
-        public void submit(Function<DoorCaller, Bytes> command, boolean keepsLock, CompletableFuture<Bytes> reply) {
+        public void submit(
+                Function<DoorCaller, Bytes> command, RequestClass requestClass, CompletableFuture<Bytes> reply) {
             var unused = execute(command, InMemoryNode.this::submit)
                     .thenApply(reply::complete)
                     .exceptionally(reply::completeExceptionally);

@@ -8,8 +8,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes renewals and releases, which are exempt from rate limits and have priority under overload. The Redis
- * protocol has no commands for them, so this class knows what lock libraries send.
+ * Recognizes renewals and releases, which are exempt from rate limits. The Redis protocol has no commands for them, so
+ * this class knows what lock libraries send.
  */
 public final class HolderCommands {
     /** Renewals and releases are short. The limit keeps the check quick. */
@@ -28,7 +28,19 @@ public final class HolderCommands {
             "srem",
             "holdfast.leave");
 
+    private static final List<String> RENEWALS = List.of("expire", "pexpire", "expireat", "pexpireat");
+
     private HolderCommands() {}
+
+    /**
+     * Tells whether a command only sets an expiry, and therefore has a constant cost.
+     *
+     * @param request its name and arguments, after the {@link RequestOptions} if it has any
+     */
+    public static boolean isRenewal(List<String> request) {
+        return RENEWALS.contains(
+                CommandTable.lowerCase(RequestOptions.removeFrom(request).getFirst()));
+    }
 
     /**
      * Tells whether a command can only renew or release, for any sender.
@@ -57,34 +69,10 @@ public final class HolderCommands {
         return false;
     }
 
-    /** Tells whether the {@code GETEX} commands of a request return more than {@link #MAX_BYTES} together. */
-    static boolean readsLargeValues(List<String> command, Function<String, @Nullable StoredKey> keys) {
-        long bytes = 0;
-        for (int at = 1; at < command.size(); at++) {
-            StoredKey key = command.get(at - 1).equalsIgnoreCase("getex") ? keys.apply(command.get(at)) : null;
-            if (key != null && key.value instanceof StoredValue.Text text) {
-                bytes += text.value().length();
-            }
-        }
-        return bytes > MAX_BYTES;
-    }
-
     private static long number(List<String> command, int index) {
         return index < command.size()
                 ? Math.clamp(RedisNumbers.integer(command.get(index)).orElse(-1), -1, command.size())
                 : -1;
-    }
-
-    /**
-     * Like {@link #canAcquire}, but only for the order of waiting commands. Scripts and {@code SET … GET} do not count,
-     * because they can be as expensive as the commands that an acquire must pass.
-     */
-    static boolean asksForLock(List<String> request) {
-        List<String> command = RequestOptions.removeFrom(request);
-        String name = CommandTable.lowerCase(command.getFirst());
-        boolean canBeExpensive =
-                name.startsWith("eval") || command.stream().skip(3).anyMatch("get"::equalsIgnoreCase);
-        return name.equals("holdfast.lock") || (!canBeExpensive && canAcquire(command));
     }
 
     /**

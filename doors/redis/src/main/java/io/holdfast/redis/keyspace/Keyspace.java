@@ -138,8 +138,7 @@ public final class Keyspace {
         int number = RequestOptions.of(command).database();
         Function<String, @Nullable StoredKey> keys = key -> store.get(Databases.nameOf(key, number));
         return HolderCommands.renewsOrReleases(command)
-                ? !HolderCommands.readsLargeValues(command, keys)
-                : HolderCommands.namesOwner(RequestOptions.removeFrom(command), keys);
+                || HolderCommands.namesOwner(RequestOptions.removeFrom(command), keys);
     }
 
     /** {@return the replicated state, for snapshots} */

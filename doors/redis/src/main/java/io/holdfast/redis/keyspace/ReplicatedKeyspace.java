@@ -161,16 +161,6 @@ public final class ReplicatedKeyspace implements HostedKeyspace {
     }
 
     @Override
-    public boolean canAcquire(Bytes command) {
-        try {
-            return command.length() <= HolderCommands.MAX_BYTES
-                    && HolderCommands.asksForLock(KeyAccess.removeFrom(KeyRecord.split(command.latin1())));
-        } catch (RuntimeException e) {
-            return false; // a malformed command, for which execute replies with an error
-        }
-    }
-
-    @Override
     public OptionalLong nextDeadlineNanos() {
         long next = LockHolds.nanos(keyspace.nextDeadlineMillis());
         return next == KeyspaceLocks.NO_DEADLINE ? OptionalLong.empty() : OptionalLong.of(next);

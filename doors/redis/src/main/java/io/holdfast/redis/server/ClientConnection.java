@@ -4,10 +4,10 @@ import static io.holdfast.redis.server.ServerCommands.bulk;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.door.ConnectionBuffers.Counted;
-import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.ListedClient;
+import io.holdfast.door.NodeMemory.Counted;
+import io.holdfast.door.NodeMemory.SharedBytes;
 import io.holdfast.redis.keyspace.BlockingCommands;
 import io.holdfast.redis.keyspace.CommandTable;
 import io.holdfast.redis.keyspace.RedisCommand;
@@ -132,7 +132,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         this.limits = limits;
         this.id = limits.activity().id().orElseGet(LAST_ID::incrementAndGet);
         this.replies = new ReplyQueue(limits);
-        this.pushes = new PushQueue(subscriptions.turns, this::advance);
+        this.pushes = new PushQueue(subscriptions.slices, this::advance);
         this.commands = commands;
         this.subscriptions = subscriptions;
         this.transaction = new ClientTransaction(this, replies, limits, maxRequestBytes);
@@ -214,7 +214,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
         // A client that sends faster than it reads is slowed down by TCP instead of filling the heap.
         boolean hasRoom = inbox.size() + replies.size() < ReplyQueue.MAX_PENDING
                 && commandBytes < MAX_COMMAND_BYTES
-                && (inbox.isEmpty() || !limits.isScarce());
+                && (inbox.isEmpty() || !limits.exceedsFairShare());
         context()
                 .channel()
                 .config()

@@ -2,7 +2,7 @@ package io.holdfast.redis.server;
 
 import static io.holdfast.redis.server.ServerCommands.bulk;
 
-import io.holdfast.door.ConnectionBuffers.SharedBytes;
+import io.holdfast.door.NodeMemory.SharedBytes;
 import io.holdfast.redis.keyspace.store.Databases;
 import io.holdfast.redis.server.ClientConnection.Delivery;
 import io.holdfast.redis.value.CommandException;

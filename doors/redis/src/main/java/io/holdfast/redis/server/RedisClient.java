@@ -7,6 +7,7 @@ import io.holdfast.core.model.Bytes;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.ListedClient;
+import io.holdfast.door.RequestClass;
 import io.holdfast.redis.failover.NodeReplication;
 import io.holdfast.redis.failover.Replication;
 import io.holdfast.redis.keyspace.BlockingCommands;
@@ -115,8 +116,7 @@ final class RedisClient implements CommandSubmitter {
         if (caller.isEmpty()) {
             return CompletableFuture.completedFuture(NOT_AUTHENTICATED); // the token was removed since AUTH
         }
-        CompletionStage<Bytes> submitted =
-                node.submit(it -> encode(command, it), HolderCommands.renewsOrReleases(command));
+        CompletionStage<Bytes> submitted = node.submit(it -> encode(command, it), classify(command));
         replication.submitted(submitted);
         return submitted.thenApply(encoded -> {
             RedisReply reply = ReplicatedKeyspace.decodeReply(encoded);
@@ -130,6 +130,13 @@ final class RedisClient implements CommandSubmitter {
             }
             return reply;
         });
+    }
+
+    private static RequestClass classify(List<String> command) {
+        if (HolderCommands.isRenewal(command)) {
+            return RequestClass.RENEWAL;
+        }
+        return HolderCommands.renewsOrReleases(command) ? RequestClass.RELEASE : RequestClass.OTHER;
     }
 
     private static Bytes encode(List<String> command, DoorCaller caller) {

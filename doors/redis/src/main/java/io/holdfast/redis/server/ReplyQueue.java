@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * only by the thread of the connection.
  *
  * <p>The size of a reply is unknown until its command has run. So the number of commands under way starts small, grows
- * while replies are small, and falls after a large one. While the memory of the port is scarce, it is one.
+ * while replies are small, and falls after a large one. While the connection exceeds its fair share of memory, it is
+ * one.
  */
 final class ReplyQueue {
     /** The most commands that wait for their replies. */
@@ -81,7 +82,7 @@ final class ReplyQueue {
     /** {@return whether another command can run} */
     boolean hasRoom() {
         return pending.size() < MAX_PENDING
-                && unknown < (limits.isScarce() ? 1 : window)
+                && unknown < (limits.exceedsFairShare() ? 1 : window)
                 && knownBytes < MAX_KNOWN_BYTES;
     }
 

@@ -3,8 +3,8 @@ package io.holdfast.redis.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.ConnectionLimits;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -23,7 +23,7 @@ class InputGuardTest implements CommandSubmitter, ConnectionLimits {
     private final EmbeddedChannel channel = new EmbeddedChannel(false, false);
     private CompletableFuture<RedisReply> reply = CompletableFuture.completedFuture(RedisReply.OK);
     private boolean isAuthenticated = true;
-    private final ConnectionBuffers.Account account = ConnectionBuffers.unlimited();
+    private final NodeMemory.Account account = NodeMemory.unlimited();
     private int tooSlow;
 
     @Override
@@ -48,7 +48,7 @@ class InputGuardTest implements CommandSubmitter, ConnectionLimits {
     }
 
     @Override
-    public ConnectionBuffers.Account buffers() {
+    public NodeMemory.Account buffers() {
         return account;
     }
 

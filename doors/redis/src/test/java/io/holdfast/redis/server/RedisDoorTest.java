@@ -3,7 +3,7 @@ package io.holdfast.redis.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.redis.RespConnection;
 import io.holdfast.redis.value.RedisReply;
 import io.netty.buffer.ByteBuf;
@@ -245,11 +245,11 @@ class RedisDoorTest {
 
     @Test
     void subscribers_share_a_message_while_it_waits_for_their_threads() {
-        ConnectionBuffers buffers = new ConnectionBuffers(1 << 20);
+        NodeMemory buffers = new NodeMemory(1 << 20);
         List<EmbeddedChannel> subscribers =
                 Stream.generate(EmbeddedChannel::new).limit(50).toList();
         for (EmbeddedChannel subscriber : subscribers) {
-            ConnectionBuffers.Account account = buffers.open(() -> {
+            NodeMemory.Account account = buffers.open(() -> {
                 var unused = subscriber.close();
             });
             RedisConnections.addHandlers(

@@ -1,7 +1,7 @@
 package io.holdfast.redis.server;
 
-import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.ConnectionLimits;
+import io.holdfast.door.NodeMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -43,7 +43,7 @@ public final class TestServer implements AutoCloseable {
     }
 
     static ConnectionLimits unlimited() {
-        ConnectionBuffers.Account account = ConnectionBuffers.unlimited();
+        NodeMemory.Account account = NodeMemory.unlimited();
         return () -> account;
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.core.keyspace.Budget;
 import io.holdfast.core.model.FeatureLevel;
-import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.NodeMemory;
 import io.holdfast.redis.RespConnection;
 import io.holdfast.redis.TokenCounter;
 import io.holdfast.redis.keyspace.Keyspace;
@@ -31,8 +31,8 @@ class WaitingClientsTest {
 
     private final class Client {
         final EmbeddedChannel channel = new EmbeddedChannel();
-        final ConnectionBuffers buffers = new ConnectionBuffers(Long.MAX_VALUE);
-        final ConnectionBuffers.Account account = buffers.open(() -> {});
+        final NodeMemory buffers = new NodeMemory(Long.MAX_VALUE);
+        final NodeMemory.Account account = buffers.open(() -> {});
 
         Client(CommandSubmitter commands) {
             channel.freezeTime();

@@ -6,9 +6,9 @@ import static io.holdfast.zookeeper.server.WatchTable.DATA;
 import static io.holdfast.zookeeper.server.WatchTable.PERSISTENT;
 import static io.holdfast.zookeeper.server.WatchTable.RECURSIVE;
 
-import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.door.ConnectionLimits;
 import io.holdfast.door.DoorContext;
+import io.holdfast.door.NodeMemory.SharedBytes;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.KeeperRequest;
 import io.holdfast.zookeeper.protocol.OpCode;

@@ -2,10 +2,10 @@ package io.holdfast.zookeeper.server;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.holdfast.door.ConnectionBuffers.Counted;
-import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.door.ConnectionLimits;
-import io.holdfast.door.OutputTurns;
+import io.holdfast.door.NodeMemory.Counted;
+import io.holdfast.door.NodeMemory.SharedBytes;
+import io.holdfast.door.TimeSlices;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
@@ -36,7 +36,7 @@ final class FrameOutput {
 
     private final Channel channel;
     private final ConnectionLimits limits;
-    private final OutputTurns turns;
+    private final TimeSlices slices;
     private final LongSupplier nanoTime;
 
     /** Whether the last chunk has left frames behind. Only the thread of the connection uses it. */
@@ -55,13 +55,13 @@ final class FrameOutput {
 
     private boolean hasNotifications;
     private boolean isFlushScheduled;
-    private boolean hasTurn;
+    private boolean hasSlice;
     private boolean isEnded;
     private long renewedNanos;
     private long timeoutNanos = Long.MAX_VALUE;
 
-    FrameOutput(Channel channel, ConnectionLimits limits, OutputTurns turns, LongSupplier nanoTime) {
-        this.turns = turns;
+    FrameOutput(Channel channel, ConnectionLimits limits, TimeSlices slices, LongSupplier nanoTime) {
+        this.slices = slices;
         this.channel = channel;
         this.limits = limits;
         this.nanoTime = nanoTime;
@@ -156,7 +156,7 @@ final class FrameOutput {
                                         + selection.selected().size() / Byte.SIZE,
                                 all),
                 true)) {
-            flushInTurns();
+            flushInSlices();
         }
     }
 
@@ -222,28 +222,28 @@ final class FrameOutput {
             isFlushScheduled = false;
         }
         if (hasBacklog || writeIfWritable()) {
-            flushInTurns();
+            flushInSlices();
         }
     }
 
-    private void flushInTurns() {
-        if (claimTurn()) {
-            turns.add(channel.eventLoop(), this::takeTurn);
+    private void flushInSlices() {
+        if (claimSlice()) {
+            slices.add(channel.eventLoop(), this::runSlice);
         }
     }
 
     /** {@return whether it had no turn yet} */
-    private synchronized boolean claimTurn() {
-        boolean isNew = !hasTurn;
-        hasTurn = true;
+    private synchronized boolean claimSlice() {
+        boolean isNew = !hasSlice;
+        hasSlice = true;
         return isNew;
     }
 
-    private boolean takeTurn() {
+    private boolean runSlice() {
         synchronized (this) {
-            hasTurn = false;
+            hasSlice = false;
         }
-        return writeIfWritable() && claimTurn();
+        return writeIfWritable() && claimSlice();
     }
 
     /** {@return whether more can be sent now} */

@@ -3,6 +3,7 @@ package io.holdfast.zookeeper.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.holdfast.door.DoorClient;
+import io.holdfast.door.RequestClass;
 import io.holdfast.zookeeper.tree.SessionChange;
 import io.holdfast.zookeeper.tree.SessionStep;
 import io.holdfast.zookeeper.tree.TreeCommand;
@@ -173,7 +174,7 @@ final class KeeperConnection extends ChannelInboundHandlerAdapter {
         SessionStep step = request.toStep(isAdmitted, door.isAfterRestore(request.seenZxid()));
         Consumer<SessionStep.Result> receiver = result -> output.later(() -> endHandshake(request, startNanos, result));
         if (isAdmitted) {
-            var unused = client.submit(caller -> new TreeCommand.Steps(List.of(step)).encode(), false)
+            var unused = client.submit(caller -> new TreeCommand.Steps(List.of(step)).encode(), RequestClass.OTHER)
                     .whenComplete((reply, unknown) -> receiver.accept(
                             SessionBatches.results(reply).stream().findFirst().orElse(SessionStep.Result.REFUSED)));
         } else {

@@ -4,6 +4,7 @@ import io.holdfast.core.keyspace.NamePrefixes;
 import io.holdfast.core.model.Bytes;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
+import io.holdfast.door.RequestClass;
 import io.holdfast.zookeeper.protocol.JuteReader;
 import io.holdfast.zookeeper.protocol.JuteWriter;
 import io.holdfast.zookeeper.protocol.KeeperError;
@@ -144,7 +145,7 @@ final class SessionRequests {
                 && submitted - pending >= pausedUntil
                 && pending + pings < MAX_PENDING
                 && pendingBytes.get() < MAX_PENDING_BYTES
-                && (pending == 0 || !client.limits().isScarce());
+                && (pending == 0 || !client.limits().exceedsFairShare());
         if (hasRoom) {
             isReadingStopped.set(false);
         }
@@ -328,10 +329,10 @@ final class SessionRequests {
             // A ping must not overtake the command that moves the session to this connection, or that ends it.
             pausedUntil = submitted;
         }
-        boolean keepsLocks = isAuth && !hasLoggedIn;
+        RequestClass requestClass = isAuth && !hasLoggedIn ? RequestClass.RELEASE : RequestClass.OTHER;
         hasLoggedIn |= isAuth;
         long number = commands++;
-        Runnable send = () -> client.submit(caller -> encode(pending, number, caller, stored), keepsLocks, reply);
+        Runnable send = () -> client.submit(caller -> encode(pending, number, caller, stored), requestClass, reply);
         if (answered.get() >= afterLastRead) {
             send.run();
         } else {

@@ -1,7 +1,7 @@
 package io.holdfast.zookeeper.server;
 
-import io.holdfast.door.ConnectionBuffers.SharedBytes;
 import io.holdfast.door.DoorContext;
+import io.holdfast.door.NodeMemory.SharedBytes;
 import io.holdfast.zookeeper.protocol.ZnodeEvent;
 import io.holdfast.zookeeper.protocol.ZnodePaths;
 import io.holdfast.zookeeper.tree.TreeKeyspace;

@@ -227,23 +227,6 @@ public final class TreeKeyspace implements HostedKeyspace {
         }
     }
 
-    /** A lock needs a session, its credentials, and new nodes. */
-    @Override
-    public boolean canAcquire(Bytes command) {
-        try {
-            return command.length() <= MAX_BYTES_FROM_HOLDER
-                    && switch (TreeCommand.decode(command)) {
-                        case TreeCommand.Steps it -> true;
-                        case TreeCommand.OfSession it -> {
-                            KeeperRequest request = KeeperRequest.read(new JuteReader(it.request()));
-                            yield request instanceof KeeperRequest.Create || request instanceof KeeperRequest.Ping;
-                        }
-                    };
-        } catch (IllegalArgumentException e) {
-            return false; // execute refuses it
-        }
-    }
-
     private long nextSessionDeadline() {
         return sessions.firstDue().map(it -> it.deadlineNanos).orElse(KeyspaceLocks.NO_DEADLINE);
     }

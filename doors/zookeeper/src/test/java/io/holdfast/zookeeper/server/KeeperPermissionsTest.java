@@ -31,7 +31,6 @@ import org.apache.zookeeper.proto.GetACLRequest;
 import org.apache.zookeeper.proto.GetACLResponse;
 import org.apache.zookeeper.proto.GetChildrenRequest;
 import org.apache.zookeeper.proto.GetDataRequest;
-import org.apache.zookeeper.proto.SetDataRequest;
 import org.apache.zookeeper.proto.SetWatches;
 import org.apache.zookeeper.proto.SetWatches2;
 import org.junit.jupiter.api.BeforeEach;
@@ -331,18 +330,6 @@ class KeeperPermissionsTest {
 
         assertThat(early.takeEvents()).isEmpty();
         assertThat(early.resume(node).auth("shop:shop-token")).isZero();
-    }
-
-    @Test
-    void credentials_and_new_nodes_are_steps_of_a_lock_and_changes_of_data_are_not() {
-        WireClient shop = as("shop");
-        node.isStopped = true;
-
-        shop.send(OpCode.create, WireClient.creation("/orders", CONTAINER));
-        shop.send(OpCode.setData, new SetDataRequest("/orders", new byte[1], -1));
-        shop.send(OpCode.auth, new AuthPacket(0, "digest", "shop:shop-token".getBytes(UTF_8)));
-
-        assertThat(node.log).map(it -> node.keyspace().canAcquire(it.command())).containsExactly(true, false, true);
     }
 
     @Test

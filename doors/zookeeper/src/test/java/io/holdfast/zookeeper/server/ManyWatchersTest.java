@@ -4,7 +4,7 @@ import static org.apache.zookeeper.CreateMode.EPHEMERAL;
 import static org.apache.zookeeper.CreateMode.PERSISTENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.ConnectionBuffers;
+import io.holdfast.door.NodeMemory;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +55,7 @@ class ManyWatchersTest {
 
     @Test
     void connections_share_the_bytes_of_notifications() {
-        node.buffers = new ConnectionBuffers(400_000); // a tenth of what they receive
+        node.buffers = new NodeMemory(400_000); // a tenth of what they receive
         WireClient owner = owner();
         List<WireClient> watchers = IntStream.range(0, 70)
                 .mapToObj(i -> watcher(AddWatchMode.PERSISTENT_RECURSIVE))
@@ -72,7 +72,7 @@ class ManyWatchersTest {
 
     @Test
     void connections_with_a_request_under_way_share_the_bytes_of_notifications_too() {
-        node.buffers = new ConnectionBuffers(400_000);
+        node.buffers = new NodeMemory(400_000);
         node.firstToken = OptionalLong.empty(); // puts the reads directly behind the deletions in the log
         WireClient owner = owner();
         List<WireClient> watchers = IntStream.range(0, 70)
@@ -95,7 +95,7 @@ class ManyWatchersTest {
 
     @Test
     void changes_that_wait_for_the_thread_share_a_slice() {
-        node.buffers = new ConnectionBuffers(1_000_000); // half of what a slice for each change needs
+        node.buffers = new NodeMemory(1_000_000); // half of what a slice for each change needs
         WireClient owner = WireClient.of(node);
         owner.create(FOLDER, PERSISTENT);
         List<WireClient> watchers = IntStream.range(0, 70)
@@ -156,7 +156,7 @@ class ManyWatchersTest {
     @Test
     void a_connection_whose_notifications_were_dropped_gets_no_later_frame() {
         WireClient owner = owner();
-        node.buffers = new ConnectionBuffers(50_000);
+        node.buffers = new NodeMemory(50_000);
         WireClient slow = watcher(AddWatchMode.PERSISTENT_RECURSIVE);
         setWritable(false);
 

@@ -19,12 +19,13 @@ import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.model.Position;
-import io.holdfast.door.ConnectionBuffers;
 import io.holdfast.door.DoorCaller;
 import io.holdfast.door.DoorClient;
 import io.holdfast.door.DoorCluster;
 import io.holdfast.door.DoorContext;
 import io.holdfast.door.DoorSetting;
+import io.holdfast.door.NodeMemory;
+import io.holdfast.door.RequestClass;
 import io.holdfast.door.testing.FakeDoorClient;
 import io.holdfast.door.testing.KeyspaceTable;
 import io.holdfast.zookeeper.tree.TreeKeyspace;
@@ -71,7 +72,7 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
     boolean admitsAnybody;
 
     /** A closed connection keeps its account, so that tests see bytes that the door does not return. */
-    ConnectionBuffers buffers = new ConnectionBuffers(32L << 20);
+    NodeMemory buffers = new NodeMemory(32L << 20);
 
     int commands;
 
@@ -267,7 +268,7 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
 
     private final class Client extends FakeDoorClient {
 
-        Client(ConnectionBuffers.Account account) {
+        Client(NodeMemory.Account account) {
             super(account, principals);
         }
 
@@ -277,7 +278,8 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
         }
 
         @Override
-        public void submit(Function<DoorCaller, Bytes> command, boolean keepsLock, CompletableFuture<Bytes> reply) {
+        public void submit(
+                Function<DoorCaller, Bytes> command, RequestClass requestClass, CompletableFuture<Bytes> reply) {
             log.add(new Submitted(command.apply(caller().orElseThrow()), reply));
         }
 

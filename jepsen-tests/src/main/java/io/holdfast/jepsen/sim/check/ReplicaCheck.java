@@ -64,6 +64,11 @@ public final class ReplicaCheck {
         return log.size() - 1L;
     }
 
+    /** {@return the check for the renewals at a new proposer} */
+    public RenewalCheck newRenewalCheck(int maxEntryCommands) {
+        return new RenewalCheck(violations, maxEntryCommands);
+    }
+
     /** A node was elected. */
     public void elected(int node, long term) {
         events.add(name(node) + " is elected for term " + term);

@@ -101,7 +101,7 @@ final class LockScenario {
     private void reuseForExclusive(LeaseOwner owner, LockName name, RequestIdentity tag) {
         Command acquire = new Command.Acquire(owner, name, tag, ttlNanos, 0, client.name());
         long call = client.invoke(Action.ACQUIRE, new SimulatedLease.Hold(name.value(), RecordedMode.EXCLUSIVE, 0));
-        client.router.<Outcome>send(store -> store.submit(acquire), 0, end -> {
+        client.router.<Outcome>send((store, as) -> store.submit(acquire, as), 0, end -> {
             if (end instanceof SimulatedRouter.End.Answered<Outcome> it
                     && it.answer() instanceof Outcome.Granted granted) {
                 client.recordGrant(call, granted.hold().token().value(), client.lease(ttlNanos, it.sent()));
@@ -187,7 +187,7 @@ final class LockScenario {
     /** Hands the lock off to the first waiting client; releases it if there is none. */
     private void handOff(SimulatedLease.Hold hold) {
         LockName name = names().getFirst();
-        client.router.send(store -> store.read(table -> table.lock(name, 1)), 0, end -> {
+        client.router.send((store, as) -> store.read(table -> table.lock(name, 1), as), 0, end -> {
             List<WaiterView> waiters = end instanceof SimulatedRouter.End.Answered<Optional<LockView>> it
                     ? it.answer().map(LockView::waiters).orElse(List.of())
                     : List.of();

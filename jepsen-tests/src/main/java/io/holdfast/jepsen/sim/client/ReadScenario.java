@@ -29,7 +29,7 @@ final class ReadScenario {
     void start() {
         long call = client.invoke(Action.READ, new SimulatedLease.Hold(wanted.lock(), wanted.mode(), 0));
         client.router.<Optional<LockView>>send(
-                store -> store.read(table -> table.lock(name, 0)), 0, end -> take(call, end));
+                (store, as) -> store.read(table -> table.lock(name, 0), as), 0, end -> take(call, end));
     }
 
     private void take(long call, SimulatedRouter.End<Optional<LockView>> end) {

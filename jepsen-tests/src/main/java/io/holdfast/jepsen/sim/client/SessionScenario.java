@@ -58,7 +58,7 @@ final class SessionScenario {
     }
 
     private void send(Command command, Consumer<SimulatedRouter.End<Outcome>> then) {
-        client.router.send(store -> store.submit(command), 0, then);
+        client.router.send((store, as) -> store.submit(command, as), 0, then);
     }
 
     private RequestIdentity newTag() {

@@ -37,7 +37,7 @@ record SimulatedAcquire(
         long endNanos = client.host.nanoTime() + leftNanos;
         Duration block =
                 Duration.ofMillis(leftNanos == 0 ? 0 : LockAcquirer.blockMillis(ttlNanos / 1_000_000, leftNanos));
-        client.router.<Outcome>send(store -> store.acquire(acquire, block), block.toNanos(), end -> {
+        client.router.<Outcome>send((store, as) -> store.acquire(acquire, block, as), block.toNanos(), end -> {
             switch (end) {
                 case SimulatedRouter.End.Answered<Outcome> it
                 when it.answer() instanceof Outcome.Queued -> {
@@ -57,7 +57,7 @@ record SimulatedAcquire(
 
     /** If the lock was granted meanwhile, its lease counts from the last request that was answered. */
     private void giveUp(ClientClock.Reading lastSent) {
-        client.router.<Outcome>send(store -> store.submit(giveUp), 0, end -> {
+        client.router.<Outcome>send((store, as) -> store.submit(giveUp, as), 0, end -> {
             switch (end) {
                 case SimulatedRouter.End.Answered<Outcome> it -> end(it.answer(), lastSent);
                 case SimulatedRouter.End.NoAnswer<Outcome> it -> end(Answer.UNKNOWN, it.why());

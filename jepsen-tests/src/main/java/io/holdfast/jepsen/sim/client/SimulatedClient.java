@@ -116,7 +116,7 @@ public final class SimulatedClient {
         router.leaseTime(
                 issuedAt -> {
                     Command tagged = command.apply(newTag(issuedAt));
-                    router.send(store -> store.submit(tagged), 0, then);
+                    router.send((store, as) -> store.submit(tagged, as), 0, then);
                 },
                 () -> then.accept(new SimulatedRouter.End.NoAnswer<>(false, "no node answers")));
     }

@@ -12,8 +12,13 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.jepsen.history.Action;
 import io.holdfast.jepsen.history.Answer;
 import io.holdfast.jepsen.history.RecordedMode;
+import io.holdfast.jepsen.sim.node.ClientRequest;
+import io.holdfast.server.overload.Classification;
+import io.holdfast.server.proposer.ReplicatedStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 
 /**
  * A lease with the locks that it covers. The client library decides when it is renewed, and how long the client relies
@@ -94,7 +99,7 @@ final class SimulatedLease implements RenewalSender.Subject, LeaseRenewal.Callba
         List<Hold> renewed = List.copyOf(holds);
         List<Long> calls =
                 renewed.stream().map(it -> client.invoke(Action.RENEW, it)).toList();
-        client.router.<Outcome>sendOnce(store -> store.submit(renewal), due.limitNanos(), end -> {
+        client.router.sendOnce(new RenewalRequest(renewal), due.limitNanos(), end -> {
             switch (end) {
                 case SimulatedRouter.End.Answered<Outcome> it
                 when isRenewed(it.answer()) -> {
@@ -122,5 +127,18 @@ final class SimulatedLease implements RenewalSender.Subject, LeaseRenewal.Callba
     private static boolean isRenewed(Outcome outcome) {
         return outcome instanceof Outcome.Renewed
                 || (outcome instanceof Outcome.SessionsRenewed all && all.gone().isEmpty());
+    }
+
+    private record RenewalRequest(Command command) implements ClientRequest<Outcome> {
+        @Override
+        public CompletionStage<ReplicatedStore.Answer<Outcome>> at(
+                ReplicatedStore store, Classification classification) {
+            return store.submit(command, classification);
+        }
+
+        @Override
+        public Optional<Command> renewal() {
+            return Optional.of(command);
+        }
     }
 }

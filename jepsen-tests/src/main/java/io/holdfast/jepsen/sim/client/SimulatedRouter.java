@@ -9,6 +9,7 @@ import io.holdfast.jepsen.sim.node.SimulatedNode;
 import io.holdfast.jepsen.sim.world.SeededRandom;
 import io.holdfast.jepsen.sim.world.SimulatedHost;
 import io.holdfast.jepsen.sim.world.SimulatedNetwork;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import java.util.List;
@@ -116,11 +117,11 @@ public final class SimulatedRouter {
             cancelTimeout.run();
             take.accept(reply);
         });
-        network.send(address, node, () -> nodes.get(node).serve(request, sendBack));
+        network.send(address, node, () -> nodes.get(node).serve(address, request, sendBack));
         if (isCopied) {
             int other = (int) random.between(0, nodes.size() - 1L);
             long delay = random.between(0, MAX_COPY_DELAY_NANOS);
-            network.sendLater(other, delay, () -> nodes.get(other).serve(request, ignored -> {}));
+            network.sendLater(other, delay, () -> nodes.get(other).serve(address, request, ignored -> {}));
         }
     }
 
@@ -157,7 +158,7 @@ public final class SimulatedRouter {
 
     private static final class ReadLeaseTime implements ClientRequest<Long> {
         @Override
-        public CompletionStage<Answer<Long>> at(ReplicatedStore store) {
+        public CompletionStage<Answer<Long>> at(ReplicatedStore store, Classification classification) {
             return CompletableFuture.completedFuture(store.readStale(LockTable::clockNanos));
         }
 

@@ -1,7 +1,10 @@
 package io.holdfast.jepsen.sim.node;
 
+import io.holdfast.core.command.Command;
+import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -12,7 +15,12 @@ import java.util.concurrent.CompletionStage;
 @FunctionalInterface
 public interface ClientRequest<T> {
     /** Executes the request. */
-    CompletionStage<Answer<T>> at(ReplicatedStore store);
+    CompletionStage<Answer<T>> at(ReplicatedStore store, Classification classification);
+
+    /** {@return its command, if it is a renewal} */
+    default Optional<Command> renewal() {
+        return Optional.empty();
+    }
 
     /** {@return whether any node can answer it, and not only the leader} */
     default boolean isForAnyNode() {

@@ -5,6 +5,7 @@ import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.core.model.Position;
+import io.holdfast.jepsen.sim.check.RenewalCheck;
 import io.holdfast.jepsen.sim.check.ReplicaCheck;
 import io.holdfast.jepsen.sim.raft.LogEntry;
 import io.holdfast.jepsen.sim.raft.Machine;
@@ -12,9 +13,12 @@ import io.holdfast.jepsen.sim.raft.RaftPeer;
 import io.holdfast.jepsen.sim.raft.Snapshot;
 import io.holdfast.jepsen.sim.world.SeededRandom;
 import io.holdfast.jepsen.sim.world.SimulatedHost;
+import io.holdfast.server.overload.Classification;
+import io.holdfast.server.overload.Reservation;
 import io.holdfast.server.proposer.EntryLog;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.proposer.Replica;
+import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.statemachine.codec.Entry;
 import io.holdfast.statemachine.codec.EntryCodec;
 import java.time.Duration;
@@ -24,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +49,7 @@ final class Server implements Machine, EntryLog, Replica {
     private final SimulatedHost host;
     private final SeededRandom random;
     private final ReplicaCheck checks;
+    private final RenewalCheck renewals;
     private final Proposer proposer;
 
     /** The entries that are not committed yet, by index. */
@@ -72,6 +78,7 @@ final class Server implements Machine, EntryLog, Replica {
         this.host = host;
         this.random = random;
         this.checks = checks;
+        this.renewals = checks.newRenewalCheck(settings.proposer().maxEntryCommands());
         this.saved = saved;
         this.table = restored(saved);
         this.appliedIndex = saved.index();
@@ -110,6 +117,16 @@ final class Server implements Machine, EntryLog, Replica {
         return proposer;
     }
 
+    /** Classifies a request, as a port does, and passes it to the proposer. */
+    <T> CompletionStage<Answer<T>> execute(int client, ClientRequest<T> request) {
+        Runnable onEnd = request.renewal().map(renewals::arrives).orElse(() -> {});
+        Classification classification =
+                new Classification("c" + client, request.renewal().isPresent(), Reservation.NONE);
+        CompletionStage<Answer<T>> answer = request.at(proposer, classification);
+        var unused = answer.whenComplete((any, failure) -> onEnd.run());
+        return answer;
+    }
+
     private Runnable runLater(Duration delay, Runnable action) {
         return host.after(delay.toNanos(), action);
     }
@@ -140,6 +157,7 @@ final class Server implements Machine, EntryLog, Replica {
 
     @Override
     public CompletableFuture<Fate> append(Entry entry) {
+        renewals.creates(entry.commands());
         table.nextDeadlineNanos()
                 .ifPresent(due -> checks.creates(
                         id, entry.leaseTimeNanos() - due, host.trueNow() - Math.max(freeSince, host.resumedAt())));

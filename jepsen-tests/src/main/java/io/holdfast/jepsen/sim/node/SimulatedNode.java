@@ -101,8 +101,8 @@ public final class SimulatedNode {
         return running != null && running.server.proposer().isLeading();
     }
 
-    /** Handles a request of a client. */
-    public <T> void serve(ClientRequest<T> request, Consumer<Reply<T>> answer) {
+    /** Handles a request of the client with this address. */
+    public <T> void serve(int client, ClientRequest<T> request, Consumer<Reply<T>> answer) {
         Running now = running;
         if (now == null) {
             return;
@@ -113,7 +113,7 @@ public final class SimulatedNode {
             return;
         }
         unanswered++;
-        var unused = request.at(now.server.proposer()).whenComplete((answered, failure) -> {
+        var unused = now.server.execute(client, request).whenComplete((answered, failure) -> {
             unanswered--;
             if (failure == null) {
                 answer.accept(new Reply.Answered<>(answered));

@@ -52,6 +52,9 @@ public enum PlantedFault {
             "a node that believes to be the leader answers reads from its own state",
             new Break("io.holdfast.jepsen.sim.node.SimulatedNode", "isServing", Advices.TrustsItself.class),
             new Break("io.holdfast.server.proposer.Proposer", "read", Advices.ReadsAtOnce.class)),
+    QUEUES_RENEWALS_WITH_OTHERS(
+            "a renewal waits in the same queue as all other commands",
+            new Break("io.holdfast.server.overload.Classification", "isRenewal", Advices.ReturnsFalse.class)),
     LENGTHENS_REPEATED_REQUESTS(
             "a leader adds entries to a request that it repeats, and a follower takes it for the first",
             new Break("io.holdfast.statemachine.ratis.wire.AppendSequence", "unanswered", Advices.ForgetsRequest.class),

@@ -2,7 +2,7 @@ package io.holdfast.server.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.OutputTurns;
+import io.holdfast.door.TimeSlices;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
@@ -13,12 +13,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class OutputTurnsTest {
+class TimeSlicesTest {
     private static final int WATCHERS = 1_000;
 
     private final EventLoopGroup threads = new NioEventLoopGroup(1);
     private final EventLoop thread = threads.next();
-    private final OutputTurns turns = new OutputTurns(4);
+    private final TimeSlices turns = new TimeSlices(4);
     private final List<String> order = new ArrayList<>();
     private final CountDownLatch done = new CountDownLatch(WATCHERS);
 

@@ -2,40 +2,40 @@ package io.holdfast.server.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.door.ConnectionBuffers;
-import io.holdfast.door.ConnectionBuffers.Counted;
-import io.holdfast.door.ConnectionBuffers.SharedBytes;
+import io.holdfast.door.NodeMemory;
+import io.holdfast.door.NodeMemory.Counted;
+import io.holdfast.door.NodeMemory.SharedBytes;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class ConnectionBuffersTest {
-    private final ConnectionBuffers buffers = new ConnectionBuffers(100);
+class NodeMemoryTest {
+    private final NodeMemory buffers = new NodeMemory(100);
     private final List<String> closed = new ArrayList<>();
 
-    private ConnectionBuffers.Account open(String name) {
+    private NodeMemory.Account open(String name) {
         return buffers.open(() -> closed.add(name));
     }
 
     @Test
     void above_the_limit_the_connection_that_holds_most_is_closed() {
-        ConnectionBuffers.Account large = open("large");
-        ConnectionBuffers.Account small = open("small");
+        NodeMemory.Account large = open("large");
+        NodeMemory.Account small = open("small");
         large.add(90);
         small.add(10);
         assertThat(closed).isEmpty();
-        assertThat(small.isScarce()).isTrue();
+        assertThat(small.exceedsFairShare()).isTrue();
 
         small.add(1);
         large.add(500); // arrives after the connection was closed
 
         assertThat(closed).containsExactly("large");
-        assertThat(small.isScarce()).isFalse();
+        assertThat(small.exceedsFairShare()).isFalse();
     }
 
     @Test
     void freed_bytes_and_closed_connections_do_not_count() {
-        ConnectionBuffers.Account first = open("first");
+        NodeMemory.Account first = open("first");
         first.add(100);
         first.add(-60);
         open("second").add(60);
@@ -47,7 +47,7 @@ class ConnectionBuffersTest {
 
     @Test
     void content_is_dropped_by_the_thread_that_exceeds_the_limit() {
-        ConnectionBuffers.Account slow = open("slow");
+        NodeMemory.Account slow = open("slow");
         List<Counted<String>> queue = List.of(slow.hold("a", 30), slow.hold("b", 30), slow.hold("c", 30));
         assertThat(queue.get(1).take()).contains("b");
         assertThat(buffers.bytes()).isEqualTo(60);
@@ -64,7 +64,7 @@ class ConnectionBuffersTest {
     @Test
     void an_event_counts_once_until_its_last_receiver_has_sent_it_or_is_closed() {
         SharedBytes event = new SharedBytes(60);
-        ConnectionBuffers.Account slow = open("slow");
+        NodeMemory.Account slow = open("slow");
         Counted<String> unsent = slow.hold("event", 1, event);
         Counted<String> sent = open("fast").hold("event", 1, event);
         assertThat(buffers.bytes()).isEqualTo(62);
@@ -81,9 +81,9 @@ class ConnectionBuffersTest {
 
     @Test
     void large_answers_are_refused_for_the_connection_that_holds_much_and_not_for_others() {
-        ConnectionBuffers port = new ConnectionBuffers(1_000_000);
-        ConnectionBuffers.Account greedy = port.open(() -> closed.add("greedy"));
-        ConnectionBuffers.Account modest = port.open(() -> closed.add("modest"));
+        NodeMemory port = new NodeMemory(1_000_000);
+        NodeMemory.Account greedy = port.open(() -> closed.add("greedy"));
+        NodeMemory.Account modest = port.open(() -> closed.add("modest"));
         assertThat(greedy.offer("first", 700_000).get()).isPresent();
 
         assertThat(greedy.offer("second", 10_000).get()).isEmpty();
@@ -94,5 +94,21 @@ class ConnectionBuffersTest {
 
         assertThat(modest.offer("needs room", 400_000).get()).isPresent();
         assertThat(closed).containsExactly("greedy");
+    }
+
+    @Test
+    void a_port_has_its_own_limit_and_counts_for_the_node() {
+        NodeMemory redis = buffers.part(50);
+        NodeMemory etcd = buffers.part(50);
+        NodeMemory.Account grpc = open("grpc");
+        grpc.add(45);
+
+        redis.open(() -> closed.add("redis")).add(51);
+        assertThat(closed).containsExactly("redis");
+
+        redis.open(() -> closed.add("second redis")).add(30);
+        etcd.open(() -> closed.add("etcd")).add(30);
+        assertThat(closed).containsExactly("redis", "grpc");
+        assertThat(buffers.bytes()).isEqualTo(60);
     }
 }

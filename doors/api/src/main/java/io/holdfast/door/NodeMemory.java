@@ -10,39 +10,54 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory that a node holds for the connections of one port (invariant I8). Above the limit, the connection
- * that holds most is closed, so a client that does not read cannot push out the others. Thread safe.
+ * The one account for the memory that a node holds for its clients (invariant I8). Thread safe.
+ *
+ * <p>Above half of the limit, connections that exceed their fair share are slowed down. Above the limit, the connection
+ * that holds most is closed, so a client that does not read cannot push out the others. A port can have a lower limit
+ * for its {@linkplain #part part}.
  *
  * <p>An answer or event that passes from one thread to another travels as a {@link Counted}. It counts from the thread
  * that produces it. If its connection is closed, it is dropped at once, in whichever queue it waits.
  */
-public final class ConnectionBuffers {
-    /** {@link Account#offer} accepts content of this size without counting it. The number of requests limits it. */
-    private static final int SMALL_BYTES = 2 << 10;
+@SuppressWarnings("NonAtomicVolatileUpdate") // the lock guards each change; volatile serves quick reads
+public final class NodeMemory {
+    /** Output of this size is small. {@link Account#offer} does not count it, because its request has reserved it. */
+    public static final int SMALL_BYTES = 2 << 10;
 
-    /** A connection that holds at most this fraction of the limit gets its answers also while memory is scarce. */
-    private static final int MODEST_DIVISOR = 64;
+    /** Above the watermark, a connection that holds more than this fraction of the limit gets no large output. */
+    private static final int OUTPUT_SHARE_DIVISOR = 64;
 
     /** The size of a message with several events. Large ones are faster, but each watcher can have one under way. */
     public static final int LARGE_EVENTS_BYTES = 32 << 10;
 
-    /** That size while more than a quarter of the limit is used. */
-    public static final int SMALL_EVENTS_BYTES = 2 << 10;
-
     private final long maxBytes;
 
-    // This object's lock guards all fields, also those of the nested classes.
+    /** This object, and the whole node if this is a part of it. The last one is the lock for all fields. */
+    private final List<NodeMemory> limits;
+
     private final Set<Account> open = new LinkedHashSet<>();
+    private volatile int openCount;
     private volatile long bytes;
 
-    /** Creates an empty group with this limit. */
-    public ConnectionBuffers(long maxBytes) {
+    /** Creates an empty account with this limit. */
+    public NodeMemory(long maxBytes) {
         this.maxBytes = maxBytes;
+        this.limits = List.of(this);
+    }
+
+    private NodeMemory(long maxBytes, NodeMemory node) {
+        this.maxBytes = maxBytes;
+        this.limits = List.of(this, node);
+    }
+
+    /** {@return a part with a limit of its own} Its bytes count here too. */
+    public NodeMemory part(long maxPartBytes) {
+        return new NodeMemory(maxPartBytes, this);
     }
 
     /** {@return an account of its own without a limit, for content that has no connection} */
     public static Account unlimited() {
-        return new ConnectionBuffers(Long.MAX_VALUE).open(() -> {});
+        return new NodeMemory(Long.MAX_VALUE).open(() -> {});
     }
 
     /**
@@ -51,33 +66,61 @@ public final class ConnectionBuffers {
      * @param evict closes the connection, on any thread; must not block
      * @return the account of the connection
      */
-    public synchronized Account open(Runnable evict) {
+    public Account open(Runnable evict) {
         Account account = new Account(evict);
-        open.add(account);
+        synchronized (lock()) {
+            for (NodeMemory limit : limits) {
+                limit.open.add(account);
+                limit.openCount = limit.open.size();
+            }
+        }
         return account;
     }
 
-    /** {@return the bytes of all connections} */
+    public long maxBytes() {
+        return maxBytes;
+    }
+
+    /** {@return the bytes in use} */
     public long bytes() {
         return bytes;
     }
 
-    private synchronized void addToTotal(long added) {
-        bytes += added;
+    /**
+     * Returns the bytes that each of several clients may hold of what is free below a ceiling. The shares shrink as the
+     * memory fills, so room remains for a further client.
+     */
+    public long fairShare(int clients, long ceilingBytes) {
+        return (ceilingBytes - bytes) / (4L * Math.max(1, clients));
+    }
+
+    /** Counts bytes that the closing of a connection would not free, or frees them if the number is negative. */
+    public void add(long added) {
+        synchronized (lock()) {
+            for (NodeMemory limit : limits) {
+                limit.bytes += added;
+            }
+        }
+    }
+
+    private Object lock() {
+        return limits.getLast();
     }
 
     private Account largest() {
-        return Collections.max(open, Comparator.comparingLong(it -> it.own + it.ofShared));
+        return Collections.max(open, Comparator.comparingLong(Account::held));
     }
 
     /**
-     * {@return the accounts that it has closed to keep the limit} Their connections must be closed without the lock.
+     * {@return the accounts that it has closed to keep the limits} Their connections must be closed without the lock.
      */
     private List<Account> evictLargest() {
-        List<Account> evicted = bytes > maxBytes ? new ArrayList<>() : List.of();
-        while (bytes > maxBytes) {
-            evicted.add(largest());
-            evicted.getLast().close();
+        List<Account> evicted = new ArrayList<>(0);
+        for (NodeMemory limit : limits) {
+            while (limit.bytes > limit.maxBytes && !limit.open.isEmpty()) {
+                evicted.add(limit.largest());
+                evicted.getLast().close();
+            }
         }
         return evicted;
     }
@@ -103,8 +146,8 @@ public final class ConnectionBuffers {
     /** The memory of one connection. After it is closed, it counts nothing and keeps no content. */
     public final class Account implements AutoCloseable {
         private final Runnable evict;
-        private long own;
-        private long ofShared;
+        private volatile long own;
+        private volatile long ofShared;
         private @Nullable Counted<?> newest;
         private volatile boolean isClosed;
 
@@ -118,7 +161,7 @@ public final class ConnectionBuffers {
                 return;
             }
             List<Account> evicted;
-            synchronized (ConnectionBuffers.this) {
+            synchronized (lock()) {
                 addOwn(isClosed ? 0 : added);
                 evicted = evictLargest();
             }
@@ -127,7 +170,7 @@ public final class ConnectionBuffers {
 
         private void addOwn(long added) {
             own += added;
-            addToTotal(added);
+            NodeMemory.this.add(added);
         }
 
         /** {@return content that the connection must receive} It is empty if the connection is closed. */
@@ -142,7 +185,7 @@ public final class ConnectionBuffers {
 
         /**
          * {@return an answer that can be replaced by an error} It is empty, and the connection stays open, if memory is
-         * scarce and this connection holds much of it.
+         * above its watermark and this connection holds much of it.
          */
         public <T> Counted<T> offer(T content, long contentBytes) {
             Counted<T> counted = new Counted<>(this, content, contentBytes, null);
@@ -151,8 +194,8 @@ public final class ConnectionBuffers {
 
         private <T> Counted<T> count(Counted<T> counted, boolean canRefuse) {
             List<Account> evicted = List.of();
-            synchronized (ConnectionBuffers.this) {
-                if (isClosed || (canRefuse && exceedsShare(counted.ownBytes))) {
+            synchronized (lock()) {
+                if (isClosed || (canRefuse && lacksRoomForAnswer(counted.ownBytes))) {
                     counted.content = null;
                 } else {
                     counted.link();
@@ -163,31 +206,42 @@ public final class ConnectionBuffers {
             return counted;
         }
 
-        private boolean exceedsShare(long added) {
-            long held = own + ofShared;
-            if (held > maxBytes / MODEST_DIVISOR && bytes + added > maxBytes / 2) {
-                return true;
+        private long held() {
+            return own + ofShared;
+        }
+
+        private boolean lacksRoomForAnswer(long added) {
+            for (NodeMemory limit : limits) {
+                long used = limit.bytes + added;
+                if ((used > limit.maxBytes / 2 && held() > limit.maxBytes / OUTPUT_SHARE_DIVISOR)
+                        || (used > limit.maxBytes
+                                && held() + added >= limit.largest().held())) {
+                    return true;
+                }
             }
-            if (bytes + added <= maxBytes) {
-                return false;
-            }
-            Account largest = largest();
-            return held + added >= largest.own + largest.ofShared;
+            return false;
         }
 
         /** {@return the size of the next message with several events; 0 if it must wait until others have left} */
         public int roomForEvents() {
-            if (bytes <= maxBytes / 4) {
-                return LARGE_EVENTS_BYTES;
+            int room = LARGE_EVENTS_BYTES;
+            for (NodeMemory limit : limits) {
+                if (limit.bytes > limit.maxBytes / 2 && held() > limit.maxBytes / OUTPUT_SHARE_DIVISOR) {
+                    return 0;
+                }
+                room = limit.bytes > limit.maxBytes / 4 ? SMALL_BYTES : room;
             }
-            synchronized (ConnectionBuffers.this) {
-                return isScarce() && own + ofShared > maxBytes / MODEST_DIVISOR ? 0 : SMALL_EVENTS_BYTES;
-            }
+            return room;
         }
 
-        /** {@return whether all connections together use more than half of the limit} */
-        public boolean isScarce() {
-            return bytes > maxBytes / 2;
+        /** {@return whether more than half of a limit is used, and this connection holds more than its fair share} */
+        public boolean exceedsFairShare() {
+            for (NodeMemory limit : limits) {
+                if (limit.bytes > limit.maxBytes / 2 && held() > limit.fairShare(limit.openCount, limit.maxBytes)) {
+                    return true;
+                }
+            }
+            return false;
         }
 
         /** {@return whether the connection has ended, or is being closed because of the limit} */
@@ -198,9 +252,12 @@ public final class ConnectionBuffers {
         /** Frees all its bytes, and drops its content. */
         @Override
         public void close() {
-            synchronized (ConnectionBuffers.this) {
+            synchronized (lock()) {
                 isClosed = true;
-                open.remove(this);
+                for (NodeMemory limit : limits) {
+                    limit.open.remove(this);
+                    limit.openCount = limit.open.size();
+                }
                 while (newest != null) {
                     newest.unlink();
                 }
@@ -246,7 +303,7 @@ public final class ConnectionBuffers {
         public void free() {
             content = null;
             if (isLinked) {
-                synchronized (ConnectionBuffers.this) {
+                synchronized (lock()) {
                     unlink();
                 }
             }
@@ -262,7 +319,7 @@ public final class ConnectionBuffers {
             account.addOwn(ownBytes);
             if (event != null) {
                 account.ofShared += event.bytes;
-                addToTotal(event.receivers++ == 0 ? event.bytes : 0);
+                NodeMemory.this.add(event.receivers++ == 0 ? event.bytes : 0);
             }
         }
 
@@ -285,7 +342,7 @@ public final class ConnectionBuffers {
             account.addOwn(-ownBytes);
             if (event != null) {
                 account.ofShared -= event.bytes;
-                addToTotal(--event.receivers == 0 ? -event.bytes : 0);
+                NodeMemory.this.add(--event.receivers == 0 ? -event.bytes : 0);
             }
         }
     }

@@ -1,0 +1,95 @@
+package io.holdfast.door;
+
+import io.netty.channel.Channel;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Shares the threads of one port among its connections, for work that can be long: sending events, or reading a backlog
+ * of requests. Thread safe.
+ *
+ * <p>A thread runs a few time slices in each iteration of its event loop, and then serves its sockets and its other
+ * tasks. So a renewal waits for these few, not for all busy connections (invariant I11). First slices have a queue of
+ * their own, so a connection with little work does not wait for those that have a backlog.
+ */
+public final class TimeSlices {
+    private final int slicesPerIteration;
+    private final Map<ScheduledExecutorService, ThreadSlices> byThread = new ConcurrentHashMap<>();
+
+    /** Creates it for a port whose threads run this many first slices, and as many further ones, in one iteration. */
+    public TimeSlices(int slicesPerIteration) {
+        this.slicesPerIteration = slicesPerIteration;
+    }
+
+    /** {@return an executor that runs each task of a connection in a slice of its own} */
+    public Executor on(Channel connection) {
+        return task -> add(connection.eventLoop(), () -> {
+            task.run();
+            return false;
+        });
+    }
+
+    /**
+     * Plans a slice. First slices run in the order in which they were added.
+     *
+     * @param thread the thread of the connection
+     * @param slice works for a few milliseconds at most, and returns whether it needs a further slice
+     */
+    public void add(ScheduledExecutorService thread, BooleanSupplier slice) {
+        ThreadSlices slices = byThread.computeIfAbsent(thread, ThreadSlices::new);
+        slices.first.add(slice);
+        slices.plan();
+    }
+
+    private final class ThreadSlices {
+        final Queue<BooleanSupplier> first = new ConcurrentLinkedQueue<>();
+        private final Queue<BooleanSupplier> further = new ArrayDeque<>();
+        private final AtomicBoolean isPlanned = new AtomicBoolean();
+        private final ScheduledExecutorService thread;
+
+        ThreadSlices(ScheduledExecutorService thread) {
+            this.thread = thread;
+        }
+
+        /** Netty runs a scheduled task only after it has looked at the sockets, unlike one that a task executes. */
+        void plan() {
+            if (!isPlanned.getAndSet(true)) {
+                try {
+                    var unused = thread.schedule(this::runIteration, 0, TimeUnit.NANOSECONDS);
+                } catch (RejectedExecutionException e) {
+                    // The port is closed, and so are its connections.
+                }
+            }
+        }
+
+        private void runIteration() {
+            isPlanned.set(false);
+            try {
+                run(further);
+                run(first);
+            } finally {
+                if (!first.isEmpty() || !further.isEmpty()) {
+                    plan();
+                }
+            }
+        }
+
+        private void run(Queue<BooleanSupplier> slices) {
+            for (int i = 0; i < slicesPerIteration && !slices.isEmpty(); i++) {
+                BooleanSupplier slice = slices.remove();
+                if (slice.getAsBoolean()) {
+                    further.add(slice);
+                }
+            }
+        }
+    }
+}

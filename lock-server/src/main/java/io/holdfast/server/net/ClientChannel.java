@@ -1,0 +1,108 @@
+package io.holdfast.server.net;
+
+import io.holdfast.door.TimeSlices;
+import io.holdfast.server.overload.FairExecutor;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.SocketChannel;
+import java.util.function.LongSupplier;
+
+/**
+ * The socket of a client. A few bytes are read at once, and a backlog only in {@link TimeSlices}. Used only by the
+ * thread of the connection.
+ *
+ * <p>Netty would read up to 1 MiB from each socket in one iteration of its event loop, which can be 10,000 requests.
+ * With hundreds of such connections, a renewal would wait for many seconds (invariant I11).
+ */
+final class ClientChannel extends NioSocketChannel {
+    /** Netty handles all requests of one read together. A socket with this many bytes has a backlog. */
+    static final int READ_BYTES = 2 << 10;
+
+    /** Enough for a long list of renewals. */
+    static final int READS_PER_SLICE = 32;
+
+    private final InputStream input;
+    private final TimeSlices slices;
+    private final MemoryGuard.Sender sender;
+    private final LongSupplier nanoTime;
+
+    /** Whether the socket waits for a time slice or has one. The selector ignores it meanwhile. */
+    private boolean hasBacklog;
+
+    /** Whether a handler has asked for more bytes since the last time slice began. */
+    private boolean isReadRequested;
+
+    private boolean isInSlice;
+    private long sliceEndNanos;
+
+    ClientChannel(Channel port, SocketChannel socket, TimeSlices slices, ClientLimits limits) throws IOException {
+        super(port, socket);
+        this.input = socket.socket().getInputStream();
+        this.slices = slices;
+        this.sender = limits.memoryGuard().watch(this);
+        this.nanoTime = limits.nanoTime();
+        config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(READ_BYTES).maxMessagesPerRead(READS_PER_SLICE));
+    }
+
+    @Override
+    protected int doReadBytes(ByteBuf buffer) throws Exception {
+        if (isInSlice ? nanoTime.getAsLong() - sliceEndNanos >= 0 : mustWaitForSlice()) {
+            return 0;
+        }
+        int bytes = super.doReadBytes(buffer);
+        sender.received(Math.max(0, bytes));
+        return bytes;
+    }
+
+    /** Another node does not wait: its connection serves many clients, which it has put in order itself. */
+    private boolean mustWaitForSlice() {
+        if (!hasBacklog && !ClientEntry.of(this).isNode() && hasManyBytes()) {
+            hasBacklog = true;
+            isReadRequested = true;
+            clearReadPending();
+            slices.add(eventLoop(), this::runSlice);
+        }
+        return hasBacklog;
+    }
+
+    private boolean hasManyBytes() {
+        try {
+            return input.available() >= READ_BYTES;
+        } catch (IOException e) {
+            return false; // the next read reports it
+        }
+    }
+
+    /** {@return whether the socket needs a further slice} */
+    private boolean runSlice() {
+        if (!isActive()) {
+            return false;
+        }
+        isReadRequested = false;
+        isInSlice = true;
+        sliceEndNanos = nanoTime.getAsLong() + FairExecutor.TIME_SLICE.toNanos();
+        try {
+            unsafe().read();
+        } finally {
+            isInSlice = false;
+        }
+        hasBacklog = isReadRequested && hasManyBytes();
+        if (!hasBacklog && isReadRequested) {
+            unsafe().beginRead();
+        }
+        return hasBacklog;
+    }
+
+    @Override
+    protected void doBeginRead() throws Exception {
+        if (hasBacklog) {
+            isReadRequested = true;
+        } else {
+            super.doBeginRead();
+        }
+    }
+}

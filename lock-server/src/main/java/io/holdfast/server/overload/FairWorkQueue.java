@@ -1,0 +1,242 @@
+package io.holdfast.server.overload;
+
+import io.holdfast.core.keyspace.EntryBudget;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.SequencedMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Orders the requests of many clients by the {@link Work} that each client has used. The requests of one client keep
+ * their order. Not thread safe.
+ *
+ * <p>This is weighted fair queuing with estimated costs: the next client is the one that would have used least after
+ * its next request. A client is charged an estimate when its request is taken, and the real work when that is known.
+ *
+ * <p>Half of all work goes to the client that has waited longest instead, and that client's debt is forgiven. So no
+ * client starves, also if a pause of the JVM was measured as its work.
+ *
+ * @param <T> the type of the requests
+ */
+public final class FairWorkQueue<T> {
+    /** The queue remembers the work of this many idle clients, and of as many kinds of requests. */
+    private static final int MAX_REMEMBERED = 4_096;
+
+    private final Map<Object, Long> workOfKind = new HashMap<>();
+    private final Map<String, Flow<T>> waiting = new HashMap<>();
+
+    /** The client that has been idle longest comes first. */
+    private final SequencedMap<String, Flow<T>> idle = new LinkedHashMap<>();
+
+    private final NavigableSet<Flow<T>> byWork =
+            new TreeSet<>(Comparator.<Flow<T>>comparingLong(it -> it.finishTag).thenComparingLong(it -> it.waitsSince));
+    private final NavigableSet<Flow<T>> byAge = new TreeSet<>(Comparator.comparingLong(it -> it.waitsSince));
+
+    /** The used work with which a client starts after an idle time. Idle time earns no credit. */
+    private long virtualTime;
+
+    /** The work that was served in the order of work, minus the work that was served in the order of age. */
+    private long creditOfAge;
+
+    private long lastSequence;
+    private int size;
+
+    /** The requests and the history of one client. */
+    private static final class Flow<T> {
+        final String client;
+        Deque<Item<T>> requests = new ArrayDeque<>(0);
+        long usedWork;
+
+        /** The work of the client's recent requests. A client with cheap ones passes an unknown client. */
+        long recentWork = Work.UNKNOWN;
+
+        /** The position in the order of work. */
+        long finishTag;
+
+        /** The position in the order of age: a sequence number from when its first request became the first. */
+        long waitsSince;
+
+        Flow(String client) {
+            this.client = client;
+        }
+    }
+
+    /**
+     * A request that was taken from the queue.
+     *
+     * @param <T> the type of the request
+     * @param client its client
+     * @param item the request
+     * @param startTag the work that the client had used before
+     * @param charged the estimate with which the client was charged
+     * @param waitedSince the position that the client had in the order of age
+     * @param isByAge whether it was taken in the order of age
+     */
+    public record Taken<T>(
+            String client, Item<T> item, long startTag, long charged, long waitedSince, boolean isByAge) {
+        public T request() {
+            return item.request;
+        }
+    }
+
+    /**
+     * A request and what is known of its work.
+     *
+     * @param <T> the type of the request
+     * @param request the request
+     * @param bytes its size
+     * @param kind equal for requests that probably need the same work; null if the size shows the work
+     */
+    public record Item<T>(T request, long bytes, @Nullable Object kind) {}
+
+    public int size() {
+        return size;
+    }
+
+    public boolean isEmpty() {
+        return size == 0;
+    }
+
+    public boolean hasRequestOf(String client) {
+        return waiting.containsKey(client);
+    }
+
+    public void add(String client, Item<T> request) {
+        size++;
+        Flow<T> flow = waiting.get(client);
+        if (flow != null) {
+            flow.requests.add(request);
+            return;
+        }
+        flow = detach(client);
+        flow.requests.add(request);
+        flow.waitsSince = ++lastSequence;
+        attach(flow);
+    }
+
+    /** {@return the request that {@link #take} would return; null if the queue is empty} */
+    public @Nullable T peek() {
+        return isEmpty() ? null : nextFlow().requests.element().request;
+    }
+
+    /** Removes the next request. {@link #charge} or {@link #putBack} should follow. */
+    public Taken<T> take() {
+        Flow<T> flow = detach(nextFlow().client);
+        Item<T> request = flow.requests.remove();
+        size--;
+        Taken<T> taken =
+                new Taken<>(flow.client, request, flow.usedWork, estimate(request), flow.waitsSince, creditOfAge > 0);
+        addWork(flow, taken, taken.charged);
+        flow.waitsSince = ++lastSequence;
+        attach(flow);
+        return taken;
+    }
+
+    /**
+     * Replaces the estimate for a request by its real work.
+     *
+     * @param measuredWork what it has needed in addition to the work of its size
+     */
+    public void charge(Taken<T> taken, long measuredWork) {
+        if (taken.item.kind != null) {
+            if (workOfKind.size() >= MAX_REMEMBERED) {
+                workOfKind.clear();
+            }
+            workOfKind.merge(taken.item.kind, measuredWork, Work::nextEstimate);
+        }
+        long work = Work.ofRequest(taken.item.bytes) + measuredWork;
+        Flow<T> flow = detach(taken.client);
+        addWork(flow, taken, work - taken.charged);
+        creditOfAge = Math.clamp(creditOfAge, -EntryBudget.MAX_WORK, EntryBudget.MAX_WORK);
+        flow.recentWork = Work.nextEstimate(flow.recentWork, work);
+        if (taken.isByAge) {
+            flow.usedWork = Math.min(flow.usedWork, virtualTime + work);
+        } else {
+            virtualTime = Math.max(virtualTime, taken.startTag);
+        }
+        attach(flow);
+    }
+
+    /** Returns a request that has not run to the place that it had. Later requests must be put back first. */
+    public void putBack(Taken<T> taken) {
+        Flow<T> flow = detach(taken.client);
+        addWork(flow, taken, -taken.charged);
+        flow.requests.addFirst(taken.item);
+        size++;
+        flow.waitsSince = taken.waitedSince;
+        attach(flow);
+    }
+
+    /** Removes all requests. */
+    public List<T> takeAll() {
+        List<T> all = new ArrayList<>(size);
+        byAge.forEach(flow -> flow.requests.forEach(it -> all.add(it.request)));
+        waiting.clear();
+        byWork.clear();
+        byAge.clear();
+        size = 0;
+        return all;
+    }
+
+    private void addWork(Flow<T> flow, Taken<T> taken, long work) {
+        flow.usedWork += work;
+        creditOfAge += taken.isByAge ? -work : work;
+    }
+
+    private Flow<T> nextFlow() {
+        if (creditOfAge > 0) {
+            return byAge.first();
+        }
+        // A request of another client can have shown that this kind of request is expensive.
+        for (Flow<T> first = byWork.first(); first.finishTag < finishTag(first); first = byWork.first()) {
+            byWork.remove(first);
+            first.finishTag = finishTag(first);
+            byWork.add(first);
+        }
+        return byWork.first();
+    }
+
+    private long estimate(Item<T> item) {
+        return Work.ofRequest(item.bytes) + (item.kind == null ? 0 : workOfKind.getOrDefault(item.kind, Work.UNKNOWN));
+    }
+
+    private long finishTag(Flow<T> flow) {
+        return flow.usedWork + flow.recentWork + estimate(flow.requests.element());
+    }
+
+    /** Takes a client out of all orders, so that its fields can change. {@link #attach} must follow. */
+    private Flow<T> detach(String client) {
+        Flow<T> flow = waiting.remove(client);
+        if (flow != null) {
+            byWork.remove(flow);
+            byAge.remove(flow);
+            return flow;
+        }
+        flow = idle.remove(client);
+        return flow != null ? flow : new Flow<>(client);
+    }
+
+    private void attach(Flow<T> flow) {
+        if (flow.requests.isEmpty()) {
+            flow.requests = new ArrayDeque<>(0); // frees the array of a long backlog
+            idle.put(flow.client, flow);
+            if (idle.size() > MAX_REMEMBERED) {
+                idle.pollFirstEntry();
+            }
+            return;
+        }
+        flow.usedWork = Math.max(flow.usedWork, virtualTime);
+        flow.finishTag = finishTag(flow);
+        waiting.put(flow.client, flow);
+        byWork.add(flow);
+        byAge.add(flow);
+    }
+}

@@ -1,0 +1,67 @@
+package io.holdfast.server.proposer;
+
+import io.holdfast.core.command.Command;
+import io.holdfast.server.overload.FairWorkQueue.Taken;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** The operations of one log entry or barrier, and the work that each has needed. */
+final class Batch {
+    private static final long NOT_RUN = -1;
+
+    private final List<Taken<PendingOperation>> operations;
+    private final long[] work;
+
+    Batch(List<Taken<PendingOperation>> operations) {
+        this.operations = operations;
+        this.work = new long[operations.size()];
+        Arrays.fill(work, NOT_RUN);
+    }
+
+    int size() {
+        return operations.size();
+    }
+
+    Taken<PendingOperation> taken(int index) {
+        return operations.get(index);
+    }
+
+    PendingOperation operation(int index) {
+        return operations.get(index).request();
+    }
+
+    /** Records that an operation has run. The others return to the inbox. */
+    void setWork(int index, long units) {
+        work[index] = units;
+    }
+
+    boolean hasRun(int index) {
+        return work[index] != NOT_RUN;
+    }
+
+    long work(int index) {
+        return work[index];
+    }
+
+    List<Command> commands() {
+        List<Command> commands = new ArrayList<>(size());
+        for (Taken<PendingOperation> taken : operations) {
+            if (taken.request() instanceof PendingOperation.Write write) {
+                commands.add(write.command());
+            }
+        }
+        return commands;
+    }
+
+    /** {@return whether it has only reads for which a round of heartbeats is enough, and at least one} */
+    boolean needsOnlyBarrier() {
+        return size() > 0
+                && operations.stream()
+                        .allMatch(it -> it.request() instanceof PendingOperation.Read<?> read && !read.needsEntry());
+    }
+
+    void fail(NoAnswerException failure) {
+        operations.forEach(it -> it.request().fail(failure));
+    }
+}

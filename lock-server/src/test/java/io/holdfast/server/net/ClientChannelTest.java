@@ -1,0 +1,145 @@
+package io.holdfast.server.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.holdfast.server.overload.FairExecutor;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.nio.NioEventLoopGroup;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Uses a real Netty server with one thread, and a clock that only the test moves. */
+class ClientChannelTest {
+    private static final int CONNECTIONS = 50;
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    /** A socket accepts this much although nobody reads. */
+    private static final int BACKLOG_BYTES = 8 * ClientChannel.READ_BYTES;
+
+    private final EventLoopGroup thread = new NioEventLoopGroup(1);
+    private final List<Socket> sockets = new ArrayList<>();
+    private final List<Channel> channels = new CopyOnWriteArrayList<>();
+    private final AtomicInteger received = new AtomicInteger();
+    private final AtomicLong nanos = new AtomicLong();
+
+    /** The number of the connection of each read. */
+    private final List<Integer> reads = new CopyOnWriteArrayList<>();
+
+    private volatile Duration workOfRead = FairExecutor.TIME_SLICE;
+    private volatile boolean stopsReading;
+
+    @ChannelHandler.Sharable
+    private final class Counter extends SimpleChannelInboundHandler<ByteBuf> {
+        @Override
+        public void channelActive(ChannelHandlerContext context) {
+            channels.add(context.channel());
+        }
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
+            nanos.addAndGet(workOfRead.toNanos());
+            reads.add(channels.indexOf(context.channel()));
+            received.addAndGet(bytes.readableBytes());
+            context.channel().config().setAutoRead(!stopsReading);
+        }
+    }
+
+    @BeforeEach
+    void connect() throws IOException {
+        ClientLimits limits = new ClientLimits(Optional.empty(), Optional.empty(), nanos::get);
+        Channel server = new ServerBootstrap()
+                .group(thread)
+                .channelFactory(() -> new LimitedServerChannel(CONNECTIONS, ClientLimits.Port.HTTP, limits))
+                .childHandler(new Counter())
+                .bind(InetAddress.getLoopbackAddress(), 0)
+                .syncUninterruptibly()
+                .channel();
+        for (int i = 0; i < CONNECTIONS; i++) {
+            sockets.add(new Socket(
+                    InetAddress.getLoopbackAddress(), ((InetSocketAddress) server.localAddress()).getPort()));
+            await().pollInterval(Duration.ofMillis(1)).atMost(TIMEOUT).until(() -> channels.size() == sockets.size());
+        }
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+        thread.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+
+    /** Sends on the thread of the server, so that it finds all bytes at once. The last connection sends other bytes. */
+    private int send(int bytesOfEach, int bytesOfLast) {
+        thread.submit(() -> {
+                    for (Socket socket : sockets) {
+                        socket.getOutputStream()
+                                .write(new byte[socket.equals(sockets.getLast()) ? bytesOfLast : bytesOfEach]);
+                    }
+                    return true;
+                })
+                .syncUninterruptibly();
+        return (CONNECTIONS - 1) * bytesOfEach + bytesOfLast;
+    }
+
+    private void awaitBytes(int bytes) {
+        await().atMost(TIMEOUT).until(() -> received.get() == bytes);
+    }
+
+    @Test
+    void a_small_request_is_read_before_the_backlogs_of_all_other_connections() {
+        awaitBytes(send(BACKLOG_BYTES, 100));
+
+        assertThat(reads.indexOf(CONNECTIONS - 1)).isLessThan(3);
+    }
+
+    @Test
+    void a_slice_ends_with_its_time_so_that_all_backlogs_begin_before_one_ends() {
+        awaitBytes(send(BACKLOG_BYTES, BACKLOG_BYTES));
+
+        assertThat(reads.subList(0, 2 * CONNECTIONS).stream().distinct()).hasSize(CONNECTIONS);
+    }
+
+    @Test
+    void a_long_request_that_needs_little_time_is_read_in_one_slice() {
+        workOfRead = Duration.ZERO;
+
+        awaitBytes(send(BACKLOG_BYTES, BACKLOG_BYTES));
+
+        assertThat(reads.lastIndexOf(0) - reads.indexOf(0)).isEqualTo(BACKLOG_BYTES / ClientChannel.READ_BYTES - 1);
+    }
+
+    @Test
+    void a_handler_can_stop_the_reading_of_a_backlog_and_continue_it() {
+        stopsReading = true;
+        int bytes = send(0, BACKLOG_BYTES);
+        awaitBytes(ClientChannel.READ_BYTES);
+        sockets.forEach(any -> thread.schedule(() -> {}, 0, TimeUnit.SECONDS).syncUninterruptibly());
+        assertThat(reads).hasSize(1);
+
+        stopsReading = false;
+        channels.getLast().config().setAutoRead(true);
+
+        awaitBytes(bytes);
+    }
+}
