@@ -175,6 +175,7 @@ final class Server implements Machine, EntryLog, Replica {
         if (raft().leader() != id) {
             return CompletableFuture.completedFuture(false);
         }
+        freeSince = host.trueNow() + settings.proposer().watchdog().toNanos(); // unless a majority answers earlier
         CompletableFuture<Boolean> isLeader = new CompletableFuture<>();
         raft().confirmLeadership(() -> {
             freeSince = host.trueNow();
