@@ -19,11 +19,11 @@ public interface ClientActivity {
     default void error() {}
 
     /** Records what the client calls itself. Any text is allowed. */
-    default void named(String name) {}
+    default void setName(String name) {}
 
     /** Records that the client has renewed or resumed a lease or session, whose locks are therefore its own. */
-    default void keeps(long lease) {}
+    default void recordLease(long lease) {}
 
     /** Records the lock for which the client waits outside the queue; empty when that ends. */
-    default void awaits(String lock) {}
+    default void setAwaitedLock(String lock) {}
 }

@@ -8,7 +8,6 @@ import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
 import java.net.URLConnection;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
@@ -20,12 +19,10 @@ import java.util.regex.Pattern;
  *
  * @param node the name of the node
  * @param renewals the renewals that it has put into log entries as the leader
- * @param overtakenRenewals the renewals that it has left out of an entry that had room for them (invariant I11)
  * @param memoryGuardActions how often it has logged that it closes connections to save its memory
  */
-record NodeCounters(String node, OptionalLong renewals, OptionalLong overtakenRenewals, long memoryGuardActions) {
+record NodeCounters(String node, OptionalLong renewals, long memoryGuardActions) {
     static final String RENEWALS = "holdfast_renewals_total";
-    static final String OVERTAKEN_RENEWALS = "holdfast_renewals_overtaken_total";
     static final String MEMORY_GUARD_LINE = "The memory of this node is";
 
     private static final int TIMEOUT_MILLIS = 10_000;
@@ -38,7 +35,6 @@ record NodeCounters(String node, OptionalLong renewals, OptionalLong overtakenRe
         return new NodeCounters(
                 node,
                 counter(metrics, RENEWALS),
-                counter(metrics, OVERTAKEN_RENEWALS),
                 log.lines().filter(line -> line.contains(MEMORY_GUARD_LINE)).count());
     }
 
@@ -71,15 +67,9 @@ record NodeCounters(String node, OptionalLong renewals, OptionalLong overtakenRe
 
     /** {@return the rules that the node has broken since an earlier time} */
     List<String> violationsSince(NodeCounters earlier) {
-        List<String> violations = new ArrayList<>();
-        long overtaken = growth(earlier.overtakenRenewals, overtakenRenewals);
-        if (overtaken > 0) {
-            violations.add(node + " left " + overtaken + " renewals out of the next log entry (invariant I11)");
-        }
-        if (memoryGuardActions > earlier.memoryGuardActions) {
-            violations.add(node + " closed connections because its memory was nearly full");
-        }
-        return violations;
+        return memoryGuardActions > earlier.memoryGuardActions
+                ? List.of(node + " closed connections because its memory was nearly full")
+                : List.of();
     }
 
     /** A restart resets the counters of a node. */

@@ -11,23 +11,18 @@ import org.junit.jupiter.api.Test;
 class NodeCountersTest {
     private static final String GUARD = "WARN  MemoryGuard: The memory of this node is 81 % full: it closes\n";
 
-    private static NodeCounters counters(String renewals, String overtaken, String log) {
+    private static NodeCounters counters(String renewals, String log) {
         return NodeCounters.parse(
-                "n1",
-                "# TYPE holdfast_renewals_total counter\nholdfast_renewals_total " + renewals
-                        + "\nholdfast_renewals_overtaken_total{node=\"n1\"} " + overtaken + "\n",
-                log);
+                "n1", "# TYPE holdfast_renewals_total counter\nholdfast_renewals_total " + renewals + "\n", log);
     }
 
     @Test
     void only_what_happens_during_the_round_breaks_it() {
-        NodeCounters before = counters("10.0", "2.0", GUARD);
+        NodeCounters before = counters("10.0", GUARD);
 
-        assertThat(counters("1.2E3", "2.0", GUARD).violationsSince(before)).isEmpty();
-        assertThat(counters("1.2E3", "2.0", GUARD).renewalsSince(before)).isEqualTo(1_190);
-        assertThat(counters("20.0", "5.0", GUARD).violationsSince(before))
-                .containsExactly("n1 left 3 renewals out of the next log entry (invariant I11)");
-        assertThat(counters("20.0", "2.0", GUARD + GUARD).violationsSince(before))
+        assertThat(counters("1.2E3", GUARD).violationsSince(before)).isEmpty();
+        assertThat(counters("1.2E3", GUARD).renewalsSince(before)).isEqualTo(1_190);
+        assertThat(counters("20.0", GUARD + GUARD).violationsSince(before))
                 .containsExactly("n1 closed connections because its memory was nearly full");
     }
 

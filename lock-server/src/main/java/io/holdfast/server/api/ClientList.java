@@ -252,7 +252,7 @@ final class ClientList {
     }
 
     private OpenConnection describe(ClientEntry entry, ListedClient client, Counts counts, String lock) {
-        String awaited = entry.awaited();
+        String awaited = entry.awaitedLock();
         int holds = 0;
         int waits = !awaited.isEmpty() && (lock.isEmpty() || lock.equals(awaited)) ? 1 : 0;
         for (String key : ClientKeys.ofConnection(entry, client.origin())) {

@@ -159,7 +159,7 @@ final class DoorConnection implements DoorClient {
 
     private void use(Supplier<Optional<Caller>> sent) {
         credentials = sent;
-        connection.identified(sent.get().map(Caller::name).orElse(""));
+        connection.setPrincipal(sent.get().map(Caller::name).orElse(""));
         admitted = null;
     }
 
@@ -173,7 +173,7 @@ final class DoorConnection implements DoorClient {
         boolean areIdsBound = access.areIdsBound();
         if (admitted == null || !admitted.caller.equals(caller) || admitted.shown.areIdsBound() != areIdsBound) {
             if (!caller.name().isEmpty()) { // the forks of a connection can have credentials that it has not
-                connection.identified(caller.name());
+                connection.setPrincipal(caller.name());
             }
             Supplier<Optional<Caller>> sent = credentials;
             admitted =

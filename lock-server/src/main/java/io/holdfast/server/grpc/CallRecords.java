@@ -62,7 +62,7 @@ final class CallRecords {
                 }
                 String agent = client.isNew() ? headers.get(USER_AGENT) : null;
                 if (agent != null) {
-                    client.named(agent);
+                    client.setName(agent);
                 }
                 if (method.equals(CARRY_CALLS)) {
                     return next.startCall(call, headers); // its calls are counted one by one
@@ -102,7 +102,7 @@ final class CallRecords {
                     return next.startCall(call, headers);
                 }
                 String caller = Caller.current().name();
-                client.identified(caller);
+                client.setPrincipal(caller);
                 if (!isAcquire(method) && !method.equals(OPEN_SESSION)) {
                     return next.startCall(call, headers);
                 }

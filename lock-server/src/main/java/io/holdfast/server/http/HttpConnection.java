@@ -248,7 +248,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         stopTimeout();
         partBytes = 0;
         if (!hasSentRequest) {
-            ClientEntry.of(client.channel()).named(request.headers().get(HttpHeaderNames.USER_AGENT, ""));
+            ClientEntry.of(client.channel()).setName(request.headers().get(HttpHeaderNames.USER_AGENT, ""));
         }
         hasSentRequest = true;
         if (request.decoderResult().isFailure()) {
@@ -552,7 +552,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         boolean canIdentify = site.security().access().canIdentify(headers, tls);
         if (canIdentify) {
             ClientEntry.of(client().channel())
-                    .identified(site.security().access().identify(headers, tls).name());
+                    .setPrincipal(
+                            site.security().access().identify(headers, tls).name());
         }
         return canIdentify;
     }

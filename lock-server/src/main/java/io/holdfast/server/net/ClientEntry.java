@@ -101,13 +101,13 @@ public final class ClientEntry implements ClientActivity {
 
     /** A user agent ends with the version of gRPC, which is of interest only if it says nothing else. */
     @Override
-    public void named(String given) {
+    public void setName(String given) {
         int library = given.indexOf(" grpc-");
         name = ClientOrigin.shortName(library > 0 ? given.substring(0, library) : given);
     }
 
     /** Records the principal of the latest request. */
-    public void identified(String caller) {
+    public void setPrincipal(String caller) {
         if (!caller.equals(principal)) {
             principal = caller;
         }
@@ -126,7 +126,7 @@ public final class ClientEntry implements ClientActivity {
 
     /** Remembers only the latest leases. The thread of the connection calls this. */
     @Override
-    public void keeps(long lease) {
+    public void recordLease(long lease) {
         long[] known = leases;
         for (long one : known) {
             if (one == lease) {
@@ -143,12 +143,12 @@ public final class ClientEntry implements ClientActivity {
     }
 
     @Override
-    public void awaits(String lock) {
+    public void setAwaitedLock(String lock) {
         awaited = lock;
     }
 
-    /** {@return see {@link #awaits}} */
-    public String awaited() {
+    /** {@return see {@link #setAwaitedLock}} */
+    public String awaitedLock() {
         return awaited;
     }
 

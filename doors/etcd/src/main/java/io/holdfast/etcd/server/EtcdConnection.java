@@ -89,7 +89,7 @@ final class EtcdConnection {
     void calledBy(Supplier<CharSequence> userAgent) {
         if (!hasCalls) {
             hasCalls = true;
-            limits().activity().named(userAgent.get().toString());
+            limits().activity().setName(userAgent.get().toString());
         }
     }
 

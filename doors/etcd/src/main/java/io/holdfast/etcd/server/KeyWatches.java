@@ -23,8 +23,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Runs the watches of the connections of one thread. Only that thread uses it, except where stated.
  *
  * <p>A watch reads its events from the replicated history, so it has only a position, however slow its client is. A
- * watch that has read everything is <em>parked</em> in an index until one of its keys changes. The others take turns,
- * call by call. All work proceeds in slices, between which the thread serves requests (invariant I8).
+ * watch that has read everything is <em>parked</em> in an index until one of its keys changes. The others are served
+ * round robin, call by call. All work proceeds in slices, between which the thread serves requests (invariant I8).
  */
 final class KeyWatches {
     /** The most revisions of one read, which delays the next log entry. */
@@ -49,10 +49,10 @@ final class KeyWatches {
     private final RangeIndex<KeyWatch> parked = new RangeIndex<>();
     private final EventSearch search = new EventSearch();
 
-    /** The watches that have something to read. Their call has a turn, unless its client does not read. */
+    /** The watches that have something to read. Their call is in the queue, unless its client does not read. */
     private final Map<EtcdCall, SequencedSet<KeyWatch>> awake = new HashMap<>();
 
-    private final SequencedSet<EtcdCall> turns = new LinkedHashSet<>();
+    private final SequencedSet<EtcdCall> readyCalls = new LinkedHashSet<>();
 
     /** No parked watch has an unsent event up to this revision. */
     private long checked;
@@ -76,7 +76,7 @@ final class KeyWatches {
         SequencedSet<KeyWatch> ofCall = awake.get(watch.call());
         if (ofCall != null && ofCall.remove(watch) && ofCall.isEmpty()) {
             awake.remove(watch.call());
-            turns.remove(watch.call());
+            readyCalls.remove(watch.call());
         }
     }
 
@@ -140,9 +140,9 @@ final class KeyWatches {
         resume(watch.call());
     }
 
-    /** Gives a call its turns again, because its client has read responses. */
+    /** Returns a call to the queue, because its client has read responses. */
     void resume(EtcdCall call) {
-        if (awake.containsKey(call) && turns.add(call)) {
+        if (awake.containsKey(call) && readyCalls.add(call)) {
             schedule();
         }
     }
@@ -183,15 +183,15 @@ final class KeyWatches {
             checkRevisions();
         }
         work = 0;
-        while (work < SLICE && !turns.isEmpty()) {
-            takeTurn(turns.removeFirst());
+        while (work < SLICE && !readyCalls.isEmpty()) {
+            serve(readyCalls.removeFirst());
         }
-        if (!turns.isEmpty()) {
+        if (!readyCalls.isEmpty()) {
             schedule();
         }
     }
 
-    private void takeTurn(EtcdCall call) {
+    private void serve(EtcdCall call) {
         SequencedSet<KeyWatch> ofCall = awake.get(call);
         if (ofCall == null || !call.canSend()) {
             return;
@@ -200,7 +200,7 @@ final class KeyWatches {
         if (ofCall.isEmpty()) {
             awake.remove(call);
         } else {
-            turns.add(call);
+            readyCalls.add(call);
         }
         call.runIfOpen(watch::read);
     }

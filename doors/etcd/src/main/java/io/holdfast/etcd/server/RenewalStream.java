@@ -56,7 +56,7 @@ final class RenewalStream implements EtcdCall.Handler {
             sendReplies();
         };
         Consumer<EtcdReply> onPermitted = reply -> {
-            call.connection().limits().activity().keeps(renewal.lease.getID());
+            call.connection().limits().activity().recordLease(renewal.lease.getID());
             onReply.accept(reply);
         };
         call.submit(renewal.command(), onPermitted, error -> {

@@ -652,7 +652,7 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
 
     private void setName(String given) {
         name = given;
-        limits.activity().named(given);
+        limits.activity().setName(given);
     }
 
     private RedisReply listClients(List<String> words) {
@@ -683,8 +683,8 @@ final class ClientConnection extends SimpleChannelInboundHandler<List<String>> {
     }
 
     /** Reports the lock for which this connection waits; empty if that has ended. */
-    void awaits(String lock) {
-        limits.activity().awaits(lock);
+    void setAwaitedLock(String lock) {
+        limits.activity().setAwaitedLock(lock);
     }
 
     private void reset() {

@@ -129,13 +129,13 @@ abstract sealed class WaitingCommand {
         @Override
         void listen() {
             subscriptions.addLockWait(name, wake);
-            connection.awaits(Bytes.decodeUtf8(name));
+            connection.setAwaitedLock(Bytes.decodeUtf8(name));
         }
 
         @Override
         void stopListening() {
             subscriptions.removeLockWait(name, wake);
-            connection.awaits("");
+            connection.setAwaitedLock("");
         }
 
         @Override

@@ -47,7 +47,7 @@ final class SessionRequests {
     /** A write behind this many requests without a reply shows that many threads share the connection. */
     private static final int PIPELINE = 4;
 
-    /** So many of its next reads are commands. They share the entries of the writes, which need not wait for them. */
+    /** After a pipelined write, this many reads go through the log, so that later writes need not wait for them. */
     private static final int READS_IN_PIPELINE = 64;
 
     private static final int PING_XID = -2;
@@ -123,7 +123,7 @@ final class SessionRequests {
         this.output = output;
         this.watches = new ConnectionWatches(handshake.session(), door.watches, output, client.limits());
         this.session = handshake.session();
-        client.limits().activity().keeps(session);
+        client.limits().activity().recordLease(session);
         this.readRenewals = new ReadRenewals(door, output, session, connection);
         this.connection = connection;
         this.readMore = readMore;
