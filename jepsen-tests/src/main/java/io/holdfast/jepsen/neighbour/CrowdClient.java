@@ -3,7 +3,7 @@ package io.holdfast.jepsen.neighbour;
 import io.holdfast.jepsen.neighbour.CrowdFigures.Connection;
 import io.holdfast.jepsen.neighbour.CrowdFigures.Loss;
 import io.holdfast.jepsen.process.NodeProcess;
-import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.PipelinedConnection;
 import io.holdfast.jepsen.wire.WireCredentials;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,7 +38,7 @@ final class CrowdClient {
     private volatile long servedNanos = System.nanoTime();
 
     /** The open connection, if a request on it has succeeded. */
-    private volatile @Nullable PipelinedLine working;
+    private volatile @Nullable PipelinedConnection working;
 
     private volatile String lastError = "no answer";
 
@@ -65,20 +65,19 @@ final class CrowdClient {
         context = new DriverContext(
                 port.address(node), credentials, credentials.principal() + "-" + number, Factor::small, ttl);
         driver = port.driver(context);
-        thread = (isHolder ? Thread.ofPlatform().daemon() : Thread.ofVirtual()).unstarted(this::run);
-        thread.start();
+        thread = (isHolder ? Thread.ofPlatform().daemon() : Thread.ofVirtual()).start(this::run);
     }
 
     private void run() {
         try (context) {
-            PipelinedLine line = connect();
+            PipelinedConnection connection = connect();
             while (true) {
-                serve(line);
+                serve(connection);
                 working = null;
-                wasDisconnected |= !line.isOpen() && reconnectedAfterNanos == 0;
+                wasDisconnected |= !connection.isOpen() && reconnectedAfterNanos == 0;
                 long lostNanos = System.nanoTime();
                 moveToAnotherNode();
-                line = connect();
+                connection = connect();
                 crowd.figures(port).recordReconnect(isHolder, System.nanoTime() - lostNanos);
                 if (reconnectedAfterNanos == 0) {
                     reconnectedAfterNanos = System.nanoTime() - servedNanos;
@@ -89,12 +88,12 @@ final class CrowdClient {
         }
     }
 
-    private PipelinedLine connect() throws InterruptedException {
+    private PipelinedConnection connect() throws InterruptedException {
         while (true) {
             try {
-                PipelinedLine line = driver.reopen(ttl);
+                PipelinedConnection connection = driver.reopen(ttl);
                 crowd.handshakesAt(node).incrementAndGet();
-                return line;
+                return connection;
             } catch (IOException e) {
                 lastError = String.valueOf(e.getMessage());
                 moveToAnotherNode();
@@ -124,34 +123,34 @@ final class CrowdClient {
     }
 
     /** Returns when the client needs another connection. */
-    private void serve(PipelinedLine line) throws InterruptedException {
-        while (step(line)) {
-            working = line;
+    private void serve(PipelinedConnection connection) throws InterruptedException {
+        while (step(connection)) {
+            working = connection;
             long nextNanos = servedNanos + ttl.toNanos() / STEPS_PER_TTL;
             for (long left = nextNanos - System.nanoTime(); left > 0; left = nextNanos - System.nanoTime()) {
-                if (!line.isOpen() || shouldMoveToLeader()) {
+                if (!connection.isOpen() || shouldMoveToLeader()) {
                     return;
                 }
-                line.awaitClose(Duration.ofNanos(
+                connection.awaitClose(Duration.ofNanos(
                         port == ClientPort.GRPC ? Math.min(left, LEADER_CHECK_INTERVAL.toNanos()) : left));
             }
         }
     }
 
     /** {@return whether a request succeeded; repeats refused ones for at most a TTL} */
-    private boolean step(PipelinedLine line) throws InterruptedException {
+    private boolean step(PipelinedConnection connection) throws InterruptedException {
         boolean isRenewal = held != null;
         long beganNanos = System.nanoTime();
         int earlierHandshakes = crowd.handshakesAt(node).get();
         try {
             while (true) {
-                long refusals = line.refusals();
+                long refusals = connection.refusals();
                 try {
-                    request(line);
+                    request(connection);
                     return true;
                 } catch (IOException e) {
                     lastError = String.valueOf(e.getMessage());
-                    if (line.refusals() == refusals || System.nanoTime() - beganNanos > ttl.toNanos()) {
+                    if (connection.refusals() == refusals || System.nanoTime() - beganNanos > ttl.toNanos()) {
                         return false;
                     }
                     backOff();
@@ -167,15 +166,15 @@ final class CrowdClient {
         }
     }
 
-    private void request(PipelinedLine line) throws IOException {
+    private void request(PipelinedConnection connection) throws IOException {
         long sentNanos = System.nanoTime();
         if (!isHolder) {
-            var unused = line.call(driver.ping(), ttl);
+            var unused = connection.call(driver.ping(), ttl);
         } else if (held == null) {
             String name = "lock-" + acquires++;
-            driver.acquire(line, name, ttl);
+            driver.acquire(connection, name, ttl);
             held = name;
-        } else if (!driver.renew(line, held, ttl)) {
+        } else if (!driver.renew(connection, held, ttl)) {
             crowd.figures(port).recordLoss(loss());
             held = null;
         } else if (System.nanoTime() - servedNanos > ttl.toNanos()) {
@@ -200,8 +199,8 @@ final class CrowdClient {
 
     /** {@return whether the client has an open connection on which a request has succeeded} */
     boolean isConnected() {
-        PipelinedLine line = working;
-        return line != null && line.isOpen();
+        PipelinedConnection connection = working;
+        return connection != null && connection.isOpen();
     }
 
     boolean wasServedSince(long nanoTime) {

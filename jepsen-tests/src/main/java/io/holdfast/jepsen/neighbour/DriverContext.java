@@ -1,7 +1,7 @@
 package io.holdfast.jepsen.neighbour;
 
-import io.holdfast.jepsen.wire.PipelinedLine;
-import io.holdfast.jepsen.wire.PipelinedLine.Traffic;
+import io.holdfast.jepsen.wire.PipelinedConnection;
+import io.holdfast.jepsen.wire.PipelinedConnection.Traffic;
 import io.holdfast.jepsen.wire.WireCredentials;
 import io.holdfast.jepsen.wire.WireRequest;
 import java.io.IOException;
@@ -23,7 +23,7 @@ final class DriverContext implements AutoCloseable {
     private final ToIntFunction<Factor> amounts;
     private final Duration timeout;
     private final Traffic traffic = new Traffic();
-    private final Set<PipelinedLine> lines = ConcurrentHashMap.newKeySet();
+    private final Set<PipelinedConnection> connections = ConcurrentHashMap.newKeySet();
     private volatile String address;
 
     /**
@@ -81,35 +81,35 @@ final class DriverContext implements AutoCloseable {
         return start + "n".repeat(Math.max(0, amount(Factor.NAME_SIZE) - start.length() - unique.length())) + unique;
     }
 
-    /** Connects a line, which {@link #close} closes. */
-    PipelinedLine connect(PipelinedLine line) throws IOException {
-        lines.add(line);
-        line.connect(address, credentials, timeout);
-        return line;
+    /** Opens a connection, which {@link #close} closes. */
+    PipelinedConnection connect(PipelinedConnection connection) throws IOException {
+        connections.add(connection);
+        connection.connect(address, credentials, timeout);
+        return connection;
     }
 
     /** Sends requests in groups, and waits for the answers of each group. */
-    void run(PipelinedLine line, int count, IntFunction<WireRequest> request) throws IOException {
+    void run(PipelinedConnection connection, int count, IntFunction<WireRequest> request) throws IOException {
         for (int first = 0; first < count; first += WINDOW) {
-            line.send(list(first, Math.min(WINDOW, count - first), request));
-            line.awaitAnswers(timeout);
+            connection.send(list(first, Math.min(WINDOW, count - first), request));
+            connection.awaitAnswers(timeout);
         }
     }
 
-    void run(PipelinedLine line, WireRequest request) throws IOException {
-        run(line, 1, i -> request);
+    void run(PipelinedConnection connection, WireRequest request) throws IOException {
+        run(connection, 1, i -> request);
     }
 
     static <T> List<T> list(int first, int count, IntFunction<T> element) {
         return IntStream.range(first, first + count).mapToObj(element).toList();
     }
 
-    /** Closes all lines. New ones can be opened afterwards. */
+    /** Closes all connections. New ones can be opened afterwards. */
     @Override
     public void close() {
-        for (PipelinedLine line : List.copyOf(lines)) {
-            line.close();
-            lines.remove(line);
+        for (PipelinedConnection connection : List.copyOf(connections)) {
+            connection.close();
+            connections.remove(connection);
         }
     }
 }

@@ -19,8 +19,8 @@ import io.holdfast.etcd.v1.RequestOp;
 import io.holdfast.etcd.v1.TxnRequest;
 import io.holdfast.etcd.v1.WatchCreateRequest;
 import io.holdfast.etcd.v1.WatchRequest;
-import io.holdfast.jepsen.wire.GrpcLine;
-import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.GrpcClientConnection;
+import io.holdfast.jepsen.wire.PipelinedConnection;
 import io.holdfast.jepsen.wire.WireRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -60,7 +60,7 @@ final class EtcdDriver implements PortDriver {
     }
 
     private static WireRequest request(String method, Message.Builder message) {
-        return GrpcLine.request("etcdserverpb." + method, List.of(message.build()));
+        return GrpcClientConnection.request("etcdserverpb." + method, List.of(message.build()));
     }
 
     private ByteString key(String rest) {
@@ -82,7 +82,7 @@ final class EtcdDriver implements PortDriver {
     }
 
     private WireRequest keepAlive(int count, IntFunction<String> name) {
-        return GrpcLine.request(
+        return GrpcClientConnection.request(
                 "etcdserverpb.Lease/LeaseKeepAlive",
                 list(
                         0,
@@ -91,7 +91,7 @@ final class EtcdDriver implements PortDriver {
     }
 
     private WireRequest lock(String name, String lease) {
-        return GrpcLine.request(
+        return GrpcClientConnection.request(
                 "v3lockpb.Lock/Lock",
                 List.of(LockRequest.newBuilder()
                         .setName(key(name))
@@ -104,13 +104,14 @@ final class EtcdDriver implements PortDriver {
     }
 
     /** Puts keys in txns of the largest size. */
-    private void putAll(PipelinedLine line, int count, IntFunction<PutRequest.Builder> put) throws IOException {
+    private void putAll(PipelinedConnection connection, int count, IntFunction<PutRequest.Builder> put)
+            throws IOException {
         for (int first = 0; first < count; first += OPERATIONS) {
             List<RequestOp> puts = list(
                     first,
                     Math.min(OPERATIONS, count - first),
                     i -> RequestOp.newBuilder().setRequestPut(put.apply(i)).build());
-            context.run(line, request("KV/Txn", TxnRequest.newBuilder().addAllSuccess(puts)));
+            context.run(connection, request("KV/Txn", TxnRequest.newBuilder().addAllSuccess(puts)));
         }
     }
 
@@ -120,19 +121,19 @@ final class EtcdDriver implements PortDriver {
     }
 
     @Override
-    public PipelinedLine open() throws IOException {
-        return context.connect(new GrpcLine(context.traffic()));
+    public PipelinedConnection open() throws IOException {
+        return context.connect(new GrpcClientConnection(context.traffic()));
     }
 
     @Override
-    public void acquire(PipelinedLine line, String name, Duration ttl) throws IOException {
-        var unused = line.call(grant(name, ttl), context.timeout());
-        unused = line.call(lock(name, name), context.timeout());
+    public void acquire(PipelinedConnection connection, String name, Duration ttl) throws IOException {
+        var unused = connection.call(grant(name, ttl), context.timeout());
+        unused = connection.call(lock(name, name), context.timeout());
     }
 
     @Override
-    public boolean renew(PipelinedLine line, String name, Duration ttl) throws IOException {
-        ByteString answer = line.call(keepAlive(1, i -> name), context.timeout());
+    public boolean renew(PipelinedConnection connection, String name, Duration ttl) throws IOException {
+        ByteString answer = connection.call(keepAlive(1, i -> name), context.timeout());
         return LeaseResponse.parseFrom(answer).getTTL() > 0;
     }
 
@@ -142,26 +143,26 @@ final class EtcdDriver implements PortDriver {
     }
 
     @Override
-    public void release(PipelinedLine line, String name) throws IOException {
-        var unused = line.call(revoke(name), context.timeout());
+    public void release(PipelinedConnection connection, String name) throws IOException {
+        var unused = connection.call(revoke(name), context.timeout());
     }
 
     @Override
-    public void startWaiting(PipelinedLine line, Duration ttl) throws IOException {
-        acquire(line, "busy", ttl);
-        context.run(line, grant("waiter", ttl));
-        line.send(List.of(lock("busy", "waiter")));
+    public void startWaiting(PipelinedConnection connection, Duration ttl) throws IOException {
+        acquire(connection, "busy", ttl);
+        context.run(connection, grant("waiter", ttl));
+        connection.send(List.of(lock("busy", "waiter")));
     }
 
     @Override
-    public void prepare(PipelinedLine line) throws IOException {
+    public void prepare(PipelinedConnection connection) throws IOException {
         int bytes = context.amount(Factor.ANSWER_SIZE);
         int piece = Math.min(bytes, VALUE_BYTES);
-        context.run(line, bytes / piece, i -> request("KV/Put", put("answer/" + i, piece)));
-        putAll(line, context.amount(Factor.WORK), i -> put("work/" + i, 1));
-        context.run(line, grant("first", Neighbour.TTL));
-        context.run(line, lock("busy", "first"));
-        context.run(line, context.amount(Factor.WAITERS), i -> grant("waiter-" + i, Neighbour.TTL));
+        context.run(connection, bytes / piece, i -> request("KV/Put", put("answer/" + i, piece)));
+        putAll(connection, context.amount(Factor.WORK), i -> put("work/" + i, 1));
+        context.run(connection, grant("first", Neighbour.TTL));
+        context.run(connection, lock("busy", "first"));
+        context.run(connection, context.amount(Factor.WAITERS), i -> grant("waiter-" + i, Neighbour.TTL));
     }
 
     @Override
@@ -191,7 +192,7 @@ final class EtcdDriver implements PortDriver {
     }
 
     @Override
-    public int perLine(Factor factor) {
+    public int perConnection(Factor factor) {
         return 1_000;
     }
 
@@ -208,16 +209,17 @@ final class EtcdDriver implements PortDriver {
                             .setRangeEnd(ByteString.copyFromUtf8(folder + "0")))
                     .build();
         });
-        return List.of(GrpcLine.request("etcdserverpb.Watch/Watch", watches).leftOpen());
+        return List.of(GrpcClientConnection.request("etcdserverpb.Watch/Watch", watches)
+                .leftOpen());
     }
 
     @Override
-    public WireRequest acquireMany(PipelinedLine line, int generation) throws IOException {
+    public WireRequest acquireMany(PipelinedConnection connection, int generation) throws IOException {
         String name = "events-" + generation;
         long lease = lease(name);
-        context.run(line, grant(name, Neighbour.TTL));
+        context.run(connection, grant(name, Neighbour.TTL));
         putAll(
-                line,
+                connection,
                 context.amount(Factor.EVENTS),
                 i -> PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8(context.longName("events", generation + "-" + i)))
@@ -226,18 +228,21 @@ final class EtcdDriver implements PortDriver {
     }
 
     @Override
-    public void startExpiring(PipelinedLine line, int first, int count, Duration ttl) throws IOException {
-        context.run(line, count, i -> grant("expiring-" + (first + i), ttl));
-        putAll(line, count, i -> put("events/expiring-" + (first + i), 1).setLease(lease("expiring-" + (first + i))));
+    public void startExpiring(PipelinedConnection connection, int first, int count, Duration ttl) throws IOException {
+        context.run(connection, count, i -> grant("expiring-" + (first + i), ttl));
+        putAll(
+                connection,
+                count,
+                i -> put("events/expiring-" + (first + i), 1).setLease(lease("expiring-" + (first + i))));
     }
 
     @Override
-    public void cleanUp(PipelinedLine line, int stored) throws IOException {
-        context.run(line, context.amount(Factor.WAITERS), i -> revoke("waiter-" + i));
+    public void cleanUp(PipelinedConnection connection, int stored) throws IOException {
+        context.run(connection, context.amount(Factor.WAITERS), i -> revoke("waiter-" + i));
         for (String folder : List.of("data", "answer", "work", "request")) {
             RangeRequest.Builder range = range(folder);
             context.run(
-                    line,
+                    connection,
                     request(
                             "KV/DeleteRange",
                             DeleteRangeRequest.newBuilder()

@@ -1,14 +1,14 @@
 package io.holdfast.jepsen.neighbour;
 
 import static io.holdfast.jepsen.neighbour.DriverContext.list;
-import static io.holdfast.jepsen.wire.KeeperLine.request;
+import static io.holdfast.jepsen.wire.ZooKeeperClientConnection.request;
 import static java.util.Collections.nCopies;
 import static java.util.Map.entry;
 
 import io.holdfast.core.model.Bounds;
-import io.holdfast.jepsen.wire.KeeperLine;
-import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.PipelinedConnection;
 import io.holdfast.jepsen.wire.WireRequest;
+import io.holdfast.jepsen.wire.ZooKeeperClientConnection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -61,10 +61,10 @@ final class KeeperDriver implements PortDriver {
     private final DriverContext context;
 
     /** Only a quiet client has it. */
-    private @Nullable KeeperLine previous;
+    private @Nullable ZooKeeperClientConnection previous;
 
-    /** The session of this line has the lock. A node closes the line when the session ends, so pings are enough. */
-    private @Nullable PipelinedLine confirmed;
+    /** The connection whose session has the lock. A node closes it when the session ends, so pings are enough. */
+    private @Nullable PipelinedConnection confirmed;
 
     KeeperDriver(DriverContext context) {
         this.context = context;
@@ -89,44 +89,45 @@ final class KeeperDriver implements PortDriver {
     }
 
     @Override
-    public PipelinedLine open() throws IOException {
-        return context.connect(new KeeperLine(context.traffic(), SESSION_TIMEOUT));
+    public PipelinedConnection open() throws IOException {
+        return context.connect(new ZooKeeperClientConnection(context.traffic(), SESSION_TIMEOUT));
     }
 
     @Override
-    public PipelinedLine reopen(Duration ttl) throws IOException {
-        KeeperLine line =
-                previous == null ? new KeeperLine(context.traffic(), ttl) : previous.successor(context.traffic());
-        previous = line;
-        return context.connect(line);
+    public PipelinedConnection reopen(Duration ttl) throws IOException {
+        ZooKeeperClientConnection connection = previous == null
+                ? new ZooKeeperClientConnection(context.traffic(), ttl)
+                : previous.successor(context.traffic());
+        previous = connection;
+        return context.connect(connection);
     }
 
     @Override
-    public void acquire(PipelinedLine line, String name, Duration ttl) throws IOException {
-        var unused = line.call(create(quietPath(name), 0, CreateMode.EPHEMERAL), context.timeout());
+    public void acquire(PipelinedConnection connection, String name, Duration ttl) throws IOException {
+        var unused = connection.call(create(quietPath(name), 0, CreateMode.EPHEMERAL), context.timeout());
     }
 
     @Override
-    public boolean renew(PipelinedLine line, String name, Duration ttl) throws IOException {
-        var unused = line.call(KeeperLine.PING, context.timeout());
-        if (line != confirmed) {
+    public boolean renew(PipelinedConnection connection, String name, Duration ttl) throws IOException {
+        var unused = connection.call(ZooKeeperClientConnection.PING, context.timeout());
+        if (connection != confirmed) {
             WireRequest exists = request(OpCode.exists, new ExistsRequest(quietPath(name), false));
-            if (KeeperLine.isMissing(line.call(exists, context.timeout()))) {
+            if (ZooKeeperClientConnection.isMissing(connection.call(exists, context.timeout()))) {
                 return false;
             }
-            confirmed = line;
+            confirmed = connection;
         }
         return true;
     }
 
     @Override
     public WireRequest ping() {
-        return KeeperLine.PING;
+        return ZooKeeperClientConnection.PING;
     }
 
     @Override
-    public void release(PipelinedLine line, String name) throws IOException {
-        var unused = line.call(delete(quietPath(name)), context.timeout());
+    public void release(PipelinedConnection connection, String name) throws IOException {
+        var unused = connection.call(delete(quietPath(name)), context.timeout());
     }
 
     private int children() {
@@ -142,22 +143,22 @@ final class KeeperDriver implements PortDriver {
     }
 
     @Override
-    public void startWaiting(PipelinedLine line, Duration ttl) throws IOException {
+    public void startWaiting(PipelinedConnection connection, Duration ttl) throws IOException {
         for (String folder : List.of("/" + context.prefix(), path("events"), path("busy"))) {
             int container = CreateMode.CONTAINER.toFlag();
             CreateRequest create = new CreateRequest(folder, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, container);
-            context.run(line, request(OpCode.createContainer, create));
+            context.run(connection, request(OpCode.createContainer, create));
         }
-        context.run(line, 2, i -> join("busy/lock-"));
-        line.send(List.of(request(OpCode.getChildren, new GetChildrenRequest(path("busy"), true))));
+        context.run(connection, 2, i -> join("busy/lock-"));
+        connection.send(List.of(request(OpCode.getChildren, new GetChildrenRequest(path("busy"), true))));
     }
 
     @Override
-    public void prepare(PipelinedLine line) throws IOException {
-        context.run(line, create("/" + context.prefix(), 0, CreateMode.PERSISTENT));
-        context.run(line, FOLDERS.size(), i -> create(path(FOLDERS.get(i)), 0, CreateMode.PERSISTENT));
-        context.run(line, children(), i -> create(child(i), 0, CreateMode.PERSISTENT));
-        context.run(line, context.amount(Factor.HOLDERS), i -> join("shared/__READ__"));
+    public void prepare(PipelinedConnection connection) throws IOException {
+        context.run(connection, create("/" + context.prefix(), 0, CreateMode.PERSISTENT));
+        context.run(connection, FOLDERS.size(), i -> create(path(FOLDERS.get(i)), 0, CreateMode.PERSISTENT));
+        context.run(connection, children(), i -> create(child(i), 0, CreateMode.PERSISTENT));
+        context.run(connection, context.amount(Factor.HOLDERS), i -> join("shared/__READ__"));
     }
 
     @Override
@@ -179,12 +180,12 @@ final class KeeperDriver implements PortDriver {
                 Op change = Op.setData(path("events"), new byte[0], -1);
                 yield nCopies(count, request(OpCode.multi, new MultiOperationRecord(nCopies(amount, change))));
             }
-            default -> nCopies(count * amount, KeeperLine.PING);
+            default -> nCopies(count * amount, ZooKeeperClientConnection.PING);
         };
     }
 
     @Override
-    public int perLine(Factor factor) {
+    public int perConnection(Factor factor) {
         return factor == Factor.WATCHERS ? 1 : 1_000;
     }
 
@@ -202,26 +203,26 @@ final class KeeperDriver implements PortDriver {
     }
 
     @Override
-    public WireRequest acquireMany(PipelinedLine line, int generation) throws IOException {
+    public WireRequest acquireMany(PipelinedConnection connection, int generation) throws IOException {
         context.run(
-                line,
+                connection,
                 context.amount(Factor.EVENTS),
                 i -> create("/" + context.longName("events", generation + "-" + i), 0, CreateMode.EPHEMERAL));
-        return KeeperLine.closeSession();
+        return ZooKeeperClientConnection.closeSession();
     }
 
     @Override
-    public void startExpiring(PipelinedLine line, int first, int count, Duration ttl) throws IOException {
-        try (PipelinedLine session = context.connect(new KeeperLine(context.traffic(), ttl))) {
+    public void startExpiring(PipelinedConnection connection, int first, int count, Duration ttl) throws IOException {
+        try (PipelinedConnection session = context.connect(new ZooKeeperClientConnection(context.traffic(), ttl))) {
             context.run(session, count, i -> join("shared/__READ__"));
         }
     }
 
     /** Ephemeral nodes end with their sessions. Their empty parents stay. */
     @Override
-    public void cleanUp(PipelinedLine line, int stored) throws IOException {
-        context.run(line, stored, i -> delete(path("data-" + i)));
-        context.run(line, children(), i -> delete(child(i)));
-        context.run(line, delete(path("request")));
+    public void cleanUp(PipelinedConnection connection, int stored) throws IOException {
+        context.run(connection, stored, i -> delete(path("data-" + i)));
+        context.run(connection, children(), i -> delete(child(i)));
+        context.run(connection, delete(path("request")));
     }
 }

@@ -10,9 +10,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.holdfast.core.model.Bounds;
-import io.holdfast.jepsen.wire.GrpcLine;
-import io.holdfast.jepsen.wire.HttpLine;
-import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.GrpcClientConnection;
+import io.holdfast.jepsen.wire.HttpClientConnection;
+import io.holdfast.jepsen.wire.PipelinedConnection;
 import io.holdfast.jepsen.wire.WireRequest;
 import io.holdfast.v1.AcquireAllRequest;
 import io.holdfast.v1.AcquireRequest;
@@ -98,12 +98,12 @@ final class NativeDriver implements PortDriver {
 
     private WireRequest encode(Call call) {
         if (!isHttp) {
-            return GrpcLine.request("holdfast.v1." + call.method(), List.of(call.message()));
+            return GrpcClientConnection.request("holdfast.v1." + call.method(), List.of(call.message()));
         }
         try {
             return call.path().contains("?")
-                    ? HttpLine.get("/v1/" + call.path(), context.credentials())
-                    : HttpLine.post(
+                    ? HttpClientConnection.get("/v1/" + call.path(), context.credentials())
+                    : HttpClientConnection.post(
                             "/v1/" + call.path(),
                             context.credentials(),
                             JsonFormat.printer()
@@ -158,13 +158,14 @@ final class NativeDriver implements PortDriver {
     }
 
     @Override
-    public PipelinedLine open() throws IOException {
-        return context.connect(isHttp ? new HttpLine(context.traffic()) : new GrpcLine(context.traffic()));
+    public PipelinedConnection open() throws IOException {
+        return context.connect(
+                isHttp ? new HttpClientConnection(context.traffic()) : new GrpcClientConnection(context.traffic()));
     }
 
     @Override
-    public void acquire(PipelinedLine line, String name, Duration ttl) throws IOException {
-        ByteString answer = line.call(encode(acquireRequest(name, name, ttl.toMillis())), context.timeout());
+    public void acquire(PipelinedConnection connection, String name, Duration ttl) throws IOException {
+        ByteString answer = connection.call(encode(acquireRequest(name, name, ttl.toMillis())), context.timeout());
         if (!(isHttp
                 ? has(answer, "granted")
                 : AcquireResponse.parseFrom(answer).hasGranted())) {
@@ -173,8 +174,9 @@ final class NativeDriver implements PortDriver {
     }
 
     @Override
-    public boolean renew(PipelinedLine line, String name, Duration ttl) throws IOException {
-        ByteString answer = line.call(encode("LockService/Renew", "lock/renew", renewal(name)), context.timeout());
+    public boolean renew(PipelinedConnection connection, String name, Duration ttl) throws IOException {
+        ByteString answer =
+                connection.call(encode("LockService/Renew", "lock/renew", renewal(name)), context.timeout());
         return isHttp ? has(answer, "renewed") : RenewResponse.parseFrom(answer).hasRenewed();
     }
 
@@ -192,8 +194,8 @@ final class NativeDriver implements PortDriver {
     }
 
     @Override
-    public void release(PipelinedLine line, String name) throws IOException {
-        var unused = line.call(releaseRequest(name, name), context.timeout());
+    public void release(PipelinedConnection connection, String name) throws IOException {
+        var unused = connection.call(releaseRequest(name, name), context.timeout());
     }
 
     /** {@return the acquire of a set of locks whose values have so many bytes together} */
@@ -225,17 +227,17 @@ final class NativeDriver implements PortDriver {
     }
 
     @Override
-    public void startWaiting(PipelinedLine line, Duration ttl) throws IOException {
-        acquire(line, "busy", ttl);
-        line.send(
+    public void startWaiting(PipelinedConnection connection, Duration ttl) throws IOException {
+        acquire(connection, "busy", ttl);
+        connection.send(
                 List.of(encode(acquireRequest("busy", "waiter", ttl.toMillis()).setWaitMs(ttl.toMillis()))));
     }
 
     @Override
-    public void prepare(PipelinedLine line) throws IOException {
-        context.run(line, encode(acquireSet("answer", context.amount(Factor.ANSWER_SIZE))));
-        context.run(line, encode(acquireRequest("busy", "first", TTL_MILLIS)));
-        context.run(line, context.amount(Factor.HOLDERS), i -> acquireShared("holder-" + i, TTL_MILLIS));
+    public void prepare(PipelinedConnection connection) throws IOException {
+        context.run(connection, encode(acquireSet("answer", context.amount(Factor.ANSWER_SIZE))));
+        context.run(connection, encode(acquireRequest("busy", "first", TTL_MILLIS)));
+        context.run(connection, context.amount(Factor.HOLDERS), i -> acquireShared("holder-" + i, TTL_MILLIS));
     }
 
     /** With gRPC, every second variant carries its calls on one stream, as the client library does. */
@@ -317,7 +319,7 @@ final class NativeDriver implements PortDriver {
     }
 
     @Override
-    public int perLine(Factor factor) {
+    public int perConnection(Factor factor) {
         if (isHttp) {
             return 1;
         }
@@ -343,10 +345,10 @@ final class NativeDriver implements PortDriver {
     }
 
     @Override
-    public WireRequest acquireMany(PipelinedLine line, int generation) throws IOException {
+    public WireRequest acquireMany(PipelinedConnection connection, int generation) throws IOException {
         ByteString session = id("session " + generation);
         context.run(
-                line,
+                connection,
                 encode(
                         "SessionService/OpenSession",
                         "session/open",
@@ -359,7 +361,7 @@ final class NativeDriver implements PortDriver {
             for (int i = set * perSet; i < (set + 1) * perSet; i++) {
                 request.addWantsBuilder().setName(context.longName("events", generation + "-" + i));
             }
-            context.run(line, encode("LockService/AcquireAll", "locks/acquire", request));
+            context.run(connection, encode("LockService/AcquireAll", "locks/acquire", request));
         }
         return encode(
                 "SessionService/CloseSession",
@@ -368,15 +370,15 @@ final class NativeDriver implements PortDriver {
     }
 
     @Override
-    public void startExpiring(PipelinedLine line, int first, int count, Duration ttl) throws IOException {
-        context.run(line, count, i -> acquireShared("expiring-" + (first + i), ttl.toMillis()));
+    public void startExpiring(PipelinedConnection connection, int first, int count, Duration ttl) throws IOException {
+        context.run(connection, count, i -> acquireShared("expiring-" + (first + i), ttl.toMillis()));
     }
 
     @Override
-    public void cleanUp(PipelinedLine line, int stored) throws IOException {
-        context.run(line, context.amount(Factor.HOLDERS), i -> releaseRequest("shared", "holder-" + i));
+    public void cleanUp(PipelinedConnection connection, int stored) throws IOException {
+        context.run(connection, context.amount(Factor.HOLDERS), i -> releaseRequest("shared", "holder-" + i));
         context.run(
-                line,
+                connection,
                 context.amount(Factor.WAITERS),
                 i -> encode(
                         "LockService/GiveUp",

@@ -1,7 +1,7 @@
 package io.holdfast.jepsen.neighbour;
 
-import io.holdfast.jepsen.wire.PipelinedLine;
-import io.holdfast.jepsen.wire.PipelinedLine.Traffic;
+import io.holdfast.jepsen.wire.PipelinedConnection;
+import io.holdfast.jepsen.wire.PipelinedConnection.Traffic;
 import io.holdfast.jepsen.wire.WireCredentials;
 import io.holdfast.jepsen.wire.WireRequest;
 import java.io.IOException;
@@ -85,10 +85,10 @@ final class Neighbour {
         AtomicReference<Step> firstEnd = new AtomicReference<>(() -> {});
         persist(() -> firstEnd.set(acquireMany()));
         for (Factor factor : List.of(Factor.WATCHERS, Factor.IDLE_WATCHES, Factor.WAITERS)) {
-            int perLine = driver.perLine(factor);
-            for (int first = 0; first < noise.amount(factor); first += perLine) {
+            int perConnection = driver.perConnection(factor);
+            for (int first = 0; first < noise.amount(factor); first += perConnection) {
                 List<WireRequest> requests =
-                        driver.listeners(factor, first, Math.min(perLine, noise.amount(factor) - first));
+                        driver.listeners(factor, first, Math.min(perConnection, noise.amount(factor) - first));
                 repeat(() -> listen(requests));
             }
         }
@@ -116,7 +116,7 @@ final class Neighbour {
         });
     }
 
-    private PipelinedLine open() throws IOException, InterruptedException {
+    private PipelinedConnection open() throws IOException, InterruptedException {
         connecting.acquire();
         try {
             return driver.open();
@@ -128,11 +128,11 @@ final class Neighbour {
     /** Stores large values until the store refuses them, and then small ones. */
     private void fillStore() throws IOException, InterruptedException {
         long leftBytes = (long) noise.amount(Factor.STORED_DATA) << 20;
-        try (PipelinedLine line = open()) {
+        try (PipelinedConnection connection = open()) {
             for (int bytes : List.of(LARGE_VALUE_BYTES, 1)) {
-                long refusals = line.refusals();
-                while (leftBytes > 0 && line.refusals() == refusals) {
-                    context.run(line, KEYS_PER_STEP, i -> driver.store(storedKeys.getAndIncrement(), bytes));
+                long refusals = connection.refusals();
+                while (leftBytes > 0 && connection.refusals() == refusals) {
+                    context.run(connection, KEYS_PER_STEP, i -> driver.store(storedKeys.getAndIncrement(), bytes));
                     leftBytes -= KEYS_PER_STEP * LARGE_VALUE_BYTES;
                 }
             }
@@ -141,19 +141,19 @@ final class Neighbour {
 
     /** {@return the step that releases the locks} */
     private Step acquireMany() throws IOException, InterruptedException {
-        PipelinedLine line = open();
-        WireRequest end = driver.acquireMany(line, generations.getAndIncrement());
+        PipelinedConnection connection = open();
+        WireRequest end = driver.acquireMany(connection, generations.getAndIncrement());
         return () -> {
-            try (line) {
-                context.run(line, end);
+            try (connection) {
+                context.run(connection, end);
             }
         };
     }
 
     private void listen(List<WireRequest> requests) throws IOException, InterruptedException {
-        try (PipelinedLine line = open()) {
-            line.send(requests);
-            while (line.isOpen()) {
+        try (PipelinedConnection connection = open()) {
+            connection.send(requests);
+            while (connection.isOpen()) {
                 Thread.sleep(RECONNECT_MILLIS);
             }
         }
@@ -178,10 +178,10 @@ final class Neighbour {
     }
 
     private void request(List<WireRequest> batch) throws IOException, InterruptedException {
-        try (PipelinedLine line = open()) {
-            while (line.isOpen()) {
-                line.send(batch);
-                line.awaitAnswers(ANSWER_TIMEOUT);
+        try (PipelinedConnection connection = open()) {
+            while (connection.isOpen()) {
+                connection.send(batch);
+                connection.awaitAnswers(ANSWER_TIMEOUT);
                 Thread.sleep(PAUSE_MILLIS);
             }
         }
@@ -189,12 +189,12 @@ final class Neighbour {
 
     private void requestWithoutReading(List<WireRequest> batch, boolean isOnce)
             throws IOException, InterruptedException {
-        try (PipelinedLine line = open()) {
-            line.stopReading();
-            line.send(batch);
-            while (line.isOpen()) {
+        try (PipelinedConnection connection = open()) {
+            connection.stopReading();
+            connection.send(batch);
+            while (connection.isOpen()) {
                 Thread.sleep(10L * PAUSE_MILLIS);
-                line.send(isOnce ? List.of() : batch);
+                connection.send(isOnce ? List.of() : batch);
             }
         }
     }
@@ -204,10 +204,10 @@ final class Neighbour {
         boolean isRaised = noise.raised().contains(Factor.EXPIRIES);
         // No port has a least TTL above four seconds.
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(isRaised ? 4L + count / EXPIRIES_PER_SECOND : 0);
-        try (PipelinedLine line = open()) {
+        try (PipelinedConnection connection = open()) {
             for (int first = 0; first < count; first += EXPIRIES_PER_STEP) {
                 Duration ttl = Duration.ofNanos(Math.max(end - System.nanoTime(), TimeUnit.SECONDS.toNanos(1)));
-                driver.startExpiring(line, first, Math.min(EXPIRIES_PER_STEP, count - first), ttl);
+                driver.startExpiring(connection, first, Math.min(EXPIRIES_PER_STEP, count - first), ttl);
             }
         }
         TimeUnit.NANOSECONDS.sleep(end - System.nanoTime());
@@ -287,8 +287,8 @@ final class Neighbour {
 
     /** {@return whether the data of a stopped neighbour could be removed} */
     boolean cleanUp() {
-        try (PipelinedLine line = driver.open()) {
-            driver.cleanUp(line, storedKeys.get());
+        try (PipelinedConnection connection = driver.open()) {
+            driver.cleanUp(connection, storedKeys.get());
             return true;
         } catch (IOException e) {
             return false;

@@ -1,7 +1,7 @@
 package io.holdfast.jepsen.neighbour;
 
 import io.holdfast.jepsen.process.NodeProcess;
-import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.PipelinedConnection;
 import io.holdfast.jepsen.wire.WireCredentials;
 import io.holdfast.jepsen.wire.WireRequest;
 import java.io.IOException;
@@ -63,27 +63,27 @@ public final class PassingClients {
 
     private void runClient(DriverContext context, int number) throws IOException, InterruptedException {
         PortDriver driver = port.driver(context);
-        PipelinedLine waiter = driver.open();
+        PipelinedConnection waiter = driver.open();
         driver.startWaiting(waiter, TTL);
-        PipelinedLine watcher = driver.open();
+        PipelinedConnection watcher = driver.open();
         watcher.send(driver.listeners(Factor.WATCHERS, 0, 1));
-        PipelinedLine line = driver.open();
-        WireRequest releaseAll = driver.acquireMany(line, 0);
+        PipelinedConnection connection = driver.open();
+        WireRequest releaseAll = driver.acquireMany(connection, 0);
         lockNames.addAndGet(context.amount(Factor.EVENTS));
         for (int i = 0; i < LOCKS_PER_CLIENT; i++) {
             String name = "lock-" + i;
-            driver.acquire(line, name, TTL);
+            driver.acquire(connection, name, TTL);
             lockNames.incrementAndGet();
-            if (!driver.renew(line, name, TTL)) {
+            if (!driver.renew(connection, name, TTL)) {
                 throw new IOException("a lock was lost");
             }
-            driver.release(line, name);
+            driver.release(connection, name);
             Thread.sleep(PAUSE);
         }
         if (number % 2 == 0) {
-            context.run(line, releaseAll);
+            context.run(connection, releaseAll);
         }
-        if (waiter.refusals() + watcher.refusals() + line.refusals() > 0) {
+        if (waiter.refusals() + watcher.refusals() + connection.refusals() > 0) {
             throw new IOException("a request was refused");
         }
     }

@@ -2,7 +2,7 @@ package io.holdfast.jepsen.neighbour;
 
 import io.holdfast.jepsen.neighbour.EventTimes.Interval;
 import io.holdfast.jepsen.process.NodeProcess;
-import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.PipelinedConnection;
 import io.holdfast.jepsen.wire.WireCredentials;
 import java.io.IOException;
 import java.time.Duration;
@@ -40,7 +40,7 @@ final class QuietClient {
     private volatile boolean hasLostLock;
 
     // Only for the thread.
-    private @Nullable PipelinedLine line;
+    private @Nullable PipelinedConnection connection;
     private @Nullable String held;
     private int attempts;
 
@@ -81,8 +81,8 @@ final class QuietClient {
 
     private boolean attempt() {
         try {
-            PipelinedLine open = line != null && line.isOpen() ? line : driver.reopen(ttl);
-            line = open;
+            PipelinedConnection open = connection != null && connection.isOpen() ? connection : driver.reopen(ttl);
+            connection = open;
             if (held == null) {
                 String name = "lock-" + attempts++;
                 driver.acquire(open, name, ttl);
@@ -103,7 +103,7 @@ final class QuietClient {
         }
     }
 
-    private boolean renew(PipelinedLine open, String name) throws IOException {
+    private boolean renew(PipelinedConnection open, String name) throws IOException {
         return role.task() == QuietRole.Task.RENEW_BY_SCRIPT
                 ? driver.renewByScript(open, name, ttl)
                 : driver.renew(open, name, ttl);

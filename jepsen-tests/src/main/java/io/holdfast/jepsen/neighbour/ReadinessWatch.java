@@ -2,8 +2,8 @@ package io.holdfast.jepsen.neighbour;
 
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.RepeatedAction;
-import io.holdfast.jepsen.wire.HttpLine;
-import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.HttpClientConnection;
+import io.holdfast.jepsen.wire.PipelinedConnection;
 import io.holdfast.jepsen.wire.WireCredentials;
 import java.io.IOException;
 import java.time.Duration;
@@ -46,9 +46,9 @@ final class ReadinessWatch {
     }
 
     private boolean isReady() {
-        try (HttpLine line = new HttpLine(new PipelinedLine.Traffic())) {
-            line.connect(node.httpAddress(), credentials, TIMEOUT);
-            var unused = line.call(HttpLine.get("/readyz", credentials), TIMEOUT);
+        try (HttpClientConnection connection = new HttpClientConnection(new PipelinedConnection.Traffic())) {
+            connection.connect(node.httpAddress(), credentials, TIMEOUT);
+            var unused = connection.call(HttpClientConnection.get("/readyz", credentials), TIMEOUT);
             return true;
         } catch (IOException e) {
             return false;

@@ -1,13 +1,13 @@
 package io.holdfast.jepsen.neighbour;
 
 import static io.holdfast.jepsen.neighbour.DriverContext.list;
-import static io.holdfast.jepsen.wire.RespLine.command;
+import static io.holdfast.jepsen.wire.RedisClientConnection.command;
 import static java.util.Collections.nCopies;
 import static java.util.Map.entry;
 
 import io.holdfast.core.model.Bounds;
-import io.holdfast.jepsen.wire.PipelinedLine;
-import io.holdfast.jepsen.wire.RespLine;
+import io.holdfast.jepsen.wire.PipelinedConnection;
+import io.holdfast.jepsen.wire.RedisClientConnection;
 import io.holdfast.jepsen.wire.WireRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -65,34 +65,34 @@ final class RedisDriver implements PortDriver {
     }
 
     @Override
-    public PipelinedLine open() throws IOException {
-        return context.connect(new RespLine(context.traffic()));
+    public PipelinedConnection open() throws IOException {
+        return context.connect(new RedisClientConnection(context.traffic()));
     }
 
     private static WireRequest lock(String key, Duration ttl) {
         return command("SET", key, OWNER, "NX", "PX", Long.toString(ttl.toMillis()));
     }
 
-    private String call(PipelinedLine line, WireRequest request) throws IOException {
-        return line.call(request, context.timeout()).toStringUtf8();
+    private String call(PipelinedConnection connection, WireRequest request) throws IOException {
+        return connection.call(request, context.timeout()).toStringUtf8();
     }
 
     @Override
-    public void acquire(PipelinedLine line, String name, Duration ttl) throws IOException {
-        if (!call(line, lock(context.name(name), ttl)).equals("+OK")) {
+    public void acquire(PipelinedConnection connection, String name, Duration ttl) throws IOException {
+        if (!call(connection, lock(context.name(name), ttl)).equals("+OK")) {
             throw new IOException("a free lock was not granted");
         }
     }
 
     @Override
-    public boolean renew(PipelinedLine line, String name, Duration ttl) throws IOException {
-        return call(line, command("PEXPIRE", context.name(name), Long.toString(ttl.toMillis())))
+    public boolean renew(PipelinedConnection connection, String name, Duration ttl) throws IOException {
+        return call(connection, command("PEXPIRE", context.name(name), Long.toString(ttl.toMillis())))
                 .equals(":1");
     }
 
     @Override
-    public boolean renewByScript(PipelinedLine line, String name, Duration ttl) throws IOException {
-        return call(line, command("EVAL", RENEW, "1", context.name(name), OWNER, Long.toString(ttl.toMillis())))
+    public boolean renewByScript(PipelinedConnection connection, String name, Duration ttl) throws IOException {
+        return call(connection, command("EVAL", RENEW, "1", context.name(name), OWNER, Long.toString(ttl.toMillis())))
                 .equals(":1");
     }
 
@@ -102,28 +102,28 @@ final class RedisDriver implements PortDriver {
     }
 
     @Override
-    public void release(PipelinedLine line, String name) throws IOException {
-        var unused = call(line, command("DEL", context.name(name)));
+    public void release(PipelinedConnection connection, String name) throws IOException {
+        var unused = call(connection, command("DEL", context.name(name)));
     }
 
     @Override
-    public void startWaiting(PipelinedLine line, Duration ttl) throws IOException {
-        line.send(listeners(Factor.WAITERS, 0, 1));
+    public void startWaiting(PipelinedConnection connection, Duration ttl) throws IOException {
+        connection.send(listeners(Factor.WAITERS, 0, 1));
     }
 
     @Override
-    public void prepare(PipelinedLine line) throws IOException {
-        context.run(line, lock(context.name("busy"), Neighbour.TTL));
+    public void prepare(PipelinedConnection connection) throws IOException {
+        context.run(connection, lock(context.name("busy"), Neighbour.TTL));
         int bytes = context.amount(Factor.ANSWER_SIZE);
         int piece = Math.min(bytes, VALUE_BYTES);
-        context.run(line, bytes / piece, i -> command("APPEND", context.name("answer"), "v".repeat(piece)));
+        context.run(connection, bytes / piece, i -> command("APPEND", context.name("answer"), "v".repeat(piece)));
         int perCommand = Math.min(context.amount(Factor.WORK), MEMBERS_PER_COMMAND);
         Random random = new Random(context.prefix().hashCode());
         for (int set = 0; set < ALPHABETS.size(); set++) {
             List<String> start = List.of("SADD", context.name("set-" + set));
             String alphabet = ALPHABETS.get(set);
             context.run(
-                    line,
+                    connection,
                     context.amount(Factor.WORK) / perCommand,
                     i -> joined(start, list(0, perCommand, member -> word(random, alphabet))));
         }
@@ -178,18 +178,18 @@ final class RedisDriver implements PortDriver {
      * Stores a set, and returns a script of a holder whose work exceeds the budget of a log entry by a fifth. Long
      * members keep its time low.
      */
-    WireRequest prepareScriptOfOneEntry(PipelinedLine line) throws IOException {
+    WireRequest prepareScriptOfOneEntry(PipelinedConnection connection) throws IOException {
         int copies = 100;
         int memberBytes = 240;
         int workPerMember = 10 + memberBytes / 8;
         int members = ProductLimits.of("EntryBudget.MAX_WORK") * 6 / 5 / copies / workPerMember;
-        context.run(line, lock(context.name("busy"), Neighbour.TTL));
-        context.run(line, members, i -> command("SADD", context.name("set-0"), i + "m".repeat(memberBytes)));
+        context.run(connection, lock(context.name("busy"), Neighbour.TTL));
+        context.run(connection, members, i -> command("SADD", context.name("set-0"), i + "m".repeat(memberBytes)));
         return workOfHolder(0, copies);
     }
 
     @Override
-    public int perLine(Factor factor) {
+    public int perConnection(Factor factor) {
         return factor == Factor.IDLE_WATCHES ? 1_000 : 1;
     }
 
@@ -206,23 +206,23 @@ final class RedisDriver implements PortDriver {
     }
 
     @Override
-    public WireRequest acquireMany(PipelinedLine line, int generation) throws IOException {
+    public WireRequest acquireMany(PipelinedConnection connection, int generation) throws IOException {
         int count = context.amount(Factor.EVENTS);
         String name = context.longName("events", generation + "-100000");
         String start = name.substring(0, name.length() - "100000".length());
-        context.run(line, count, i -> lock(start + (100_001 + i), Neighbour.TTL));
+        context.run(connection, count, i -> lock(start + (100_001 + i), Neighbour.TTL));
         return command("EVAL", RELEASE_ALL, "0", context.name("events"), start, Integer.toString(count));
     }
 
     @Override
-    public void startExpiring(PipelinedLine line, int first, int count, Duration ttl) throws IOException {
-        context.run(line, count, i -> lock(context.name("events/expiring-" + (first + i)), ttl));
+    public void startExpiring(PipelinedConnection connection, int first, int count, Duration ttl) throws IOException {
+        context.run(connection, count, i -> lock(context.name("events/expiring-" + (first + i)), ttl));
     }
 
     @Override
-    public void cleanUp(PipelinedLine line, int stored) throws IOException {
-        context.run(line, stored, i -> command("DEL", context.name("data-" + i)));
-        context.run(line, ALPHABETS.size(), i -> command("DEL", context.name("set-" + i)));
-        context.run(line, command("DEL", context.name("answer"), context.name("request"), context.name("busy")));
+    public void cleanUp(PipelinedConnection connection, int stored) throws IOException {
+        context.run(connection, stored, i -> command("DEL", context.name("data-" + i)));
+        context.run(connection, ALPHABETS.size(), i -> command("DEL", context.name("set-" + i)));
+        context.run(connection, command("DEL", context.name("answer"), context.name("request"), context.name("busy")));
     }
 }

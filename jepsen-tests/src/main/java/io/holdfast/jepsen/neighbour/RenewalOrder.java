@@ -3,7 +3,7 @@ package io.holdfast.jepsen.neighbour;
 import io.holdfast.jepsen.neighbour.EventTimes.Interval;
 import io.holdfast.jepsen.process.RealCluster;
 import io.holdfast.jepsen.process.TestPrincipals;
-import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.PipelinedConnection;
 import io.holdfast.jepsen.wire.WireRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -127,9 +127,9 @@ public final class RenewalOrder {
     /** A node closes the connection if the outcome of a script is unknown, which happens on an overloaded machine. */
     private static void repeatScript(RedisDriver driver, WireRequest script, EventTimes answers, AtomicBoolean isOver) {
         while (!isOver.get()) {
-            try (PipelinedLine line = driver.open()) {
+            try (PipelinedConnection connection = driver.open()) {
                 while (!isOver.get()) {
-                    var unused = line.call(script, TIMEOUT);
+                    var unused = connection.call(script, TIMEOUT);
                     answers.add();
                 }
             } catch (IOException e) {

@@ -3,7 +3,7 @@ package io.holdfast.jepsen.wire;
 import com.google.protobuf.ByteString;
 
 /**
- * An encoded request for a {@link PipelinedLine}, which gets one answer.
+ * An encoded request for a {@link PipelinedConnection}, which gets one answer.
  *
  * @param path the method of a gRPC call; empty in other protocols
  * @param bytes the messages of a gRPC call; in other protocols, the whole request

@@ -7,10 +7,10 @@ import io.holdfast.jepsen.process.JavaCommand;
 import io.holdfast.jepsen.process.NodeProcess;
 import io.holdfast.jepsen.process.NodeUsage;
 import io.holdfast.jepsen.process.RealCluster;
-import io.holdfast.jepsen.wire.KeeperLine;
-import io.holdfast.jepsen.wire.PipelinedLine;
+import io.holdfast.jepsen.wire.PipelinedConnection;
 import io.holdfast.jepsen.wire.WireCredentials;
 import io.holdfast.jepsen.wire.WireRequest;
+import io.holdfast.jepsen.wire.ZooKeeperClientConnection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,10 +73,10 @@ class WatcherGrowthIT {
             PortDriver driver = port.driver(context);
             driver.prepare(driver.open());
             long heapBefore = NodeUsage.liveHeapBytes(node);
-            // A line that a virtual thread opens reads on a virtual thread.
+            // A connection that a virtual thread opens reads on a virtual thread.
             var unused =
                     virtual.submit(() -> startWatchers(port, driver, watchers)).get();
-            PipelinedLine owner = driver.open();
+            PipelinedConnection owner = driver.open();
             WireRequest release = driver.acquireMany(owner, 0);
             long bytesBefore = awaitSilence(context);
             long heapKib = (NodeUsage.liveHeapBytes(node) - heapBefore) >> 10;
@@ -92,21 +92,25 @@ class WatcherGrowthIT {
         return figures;
     }
 
-    private static List<PipelinedLine> startWatchers(ClientPort port, PortDriver driver, int count) throws IOException {
-        List<PipelinedLine> lines = new ArrayList<>();
-        int perLine = driver.perLine(Factor.WATCHERS);
+    private static List<PipelinedConnection> startWatchers(ClientPort port, PortDriver driver, int count)
+            throws IOException {
+        List<PipelinedConnection> connections = new ArrayList<>();
+        int perConnection = driver.perConnection(Factor.WATCHERS);
         long pingedNanos = System.nanoTime();
-        for (int first = 0; first < count; first += perLine) {
-            lines.add(driver.open());
-            lines.getLast().send(driver.listeners(Factor.WATCHERS, first, Math.min(perLine, count - first)));
+        for (int first = 0; first < count; first += perConnection) {
+            connections.add(driver.open());
+            connections
+                    .getLast()
+                    .send(driver.listeners(Factor.WATCHERS, first, Math.min(perConnection, count - first)));
             if (port == ClientPort.ZOOKEEPER && System.nanoTime() - pingedNanos > PING_INTERVAL.toNanos()) {
                 pingedNanos = System.nanoTime();
-                for (PipelinedLine line : lines) {
-                    line.send(List.of(KeeperLine.PING)); // otherwise the first sessions end before the last begin
+                for (PipelinedConnection connection : connections) {
+                    connection.send(List.of(
+                            ZooKeeperClientConnection.PING)); // otherwise the first sessions end before the last begin
                 }
             }
         }
-        return lines;
+        return connections;
     }
 
     /** {@return the received bytes, when no further ones arrive} */

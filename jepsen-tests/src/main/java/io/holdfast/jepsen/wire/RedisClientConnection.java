@@ -6,10 +6,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** A line to the Redis port. An answer is the first line of a reply or of a pushed message. */
-public final class RespLine extends PipelinedLine {
+/** A connection to the Redis port. An answer is the first line of a reply or of a pushed message. */
+public final class RedisClientConnection extends PipelinedConnection {
     /** Does not connect yet. */
-    public RespLine(Traffic traffic) {
+    public RedisClientConnection(Traffic traffic) {
         super(traffic);
     }
 

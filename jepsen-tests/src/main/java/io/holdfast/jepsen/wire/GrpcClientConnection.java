@@ -15,11 +15,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * A line to a gRPC port, with the least part of HTTP/2 that calls need. It obeys the node's limits for streams and flow
- * control, and sets none itself. An answer is the beginning of the first message of a call that has ended. A call that
- * ends without a message counts as refused.
+ * A connection to a gRPC port, with the least part of HTTP/2 that calls need. It obeys the node's limits for streams
+ * and flow control, and sets none itself. An answer is the beginning of the first message of a call that has ended. A
+ * call that ends without a message counts as refused.
  */
-public final class GrpcLine extends PipelinedLine {
+public final class GrpcClientConnection extends PipelinedConnection {
     private static final int DATA = 0;
     private static final int HEADERS = 1;
     private static final int RESET = 3;
@@ -58,7 +58,7 @@ public final class GrpcLine extends PipelinedLine {
     private int unacknowledgedBytes;
 
     /** Does not connect yet. */
-    public GrpcLine(Traffic traffic) {
+    public GrpcClientConnection(Traffic traffic) {
         super(traffic);
     }
 

@@ -25,9 +25,9 @@ import java.util.function.BooleanSupplier;
  * One connection that sends requests without waiting for their answers. It counts the answers and keeps only the
  * beginning of the last one, so that a load costs the harness less than it costs the node.
  *
- * <p>One thread sends. A thread of the line reads.
+ * <p>One thread sends. A thread of the connection reads.
  */
-public abstract class PipelinedLine implements AutoCloseable {
+public abstract class PipelinedConnection implements AutoCloseable {
     /** So many bytes of an answer are kept. */
     static final int KEPT_BYTES = 512;
 
@@ -53,12 +53,12 @@ public abstract class PipelinedLine implements AutoCloseable {
     private volatile boolean isDeaf;
 
     /**
-     * The sums of several lines.
+     * The sums of several connections.
      *
      * @param answers answers that were no errors
      * @param refusals errors
      * @param bytes received bytes
-     * @param closings lines that the node has closed
+     * @param closings connections that the node has closed
      */
     public record Traffic(LongAdder answers, LongAdder refusals, LongAdder bytes, LongAdder closings) {
         /** Starts at zero. */
@@ -67,7 +67,7 @@ public abstract class PipelinedLine implements AutoCloseable {
         }
     }
 
-    PipelinedLine(Traffic traffic) {
+    PipelinedConnection(Traffic traffic) {
         this.traffic = traffic;
     }
 
@@ -95,7 +95,7 @@ public abstract class PipelinedLine implements AutoCloseable {
         return output;
     }
 
-    /** Connects to host:port. Closes the line if that fails. */
+    /** Connects to host:port. Closes the connection if that fails. */
     public final void connect(String address, WireCredentials credentials, Duration timeout) throws IOException {
         int colon = address.lastIndexOf(':');
         try {
@@ -189,7 +189,7 @@ public abstract class PipelinedLine implements AutoCloseable {
         }
     }
 
-    /** Waits for a condition. Throws if the line is closed or the time is over first. */
+    /** Waits for a condition. Throws if the connection is closed or the time is over first. */
     final void await(BooleanSupplier condition, Duration timeout) throws IOException {
         long deadline = System.nanoTime() + timeout.toNanos();
         lock.lock();
@@ -257,7 +257,7 @@ public abstract class PipelinedLine implements AutoCloseable {
         isDeaf = true;
     }
 
-    /** {@return whether neither side is known to have closed the line} */
+    /** {@return whether neither side is known to have closed the connection} */
     public final boolean isOpen() {
         return !socket.isClosed();
     }

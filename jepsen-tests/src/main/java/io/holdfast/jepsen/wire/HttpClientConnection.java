@@ -7,12 +7,12 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Locale;
 
-/** A line to the HTTP port. An answer is the body of a response; an event stream never has one. */
-public final class HttpLine extends PipelinedLine {
+/** A connection to the HTTP port. An answer is the body of a response; an event stream never has one. */
+public final class HttpClientConnection extends PipelinedConnection {
     private static final String LENGTH = "content-length:";
 
     /** Does not connect yet. */
-    public HttpLine(Traffic traffic) {
+    public HttpClientConnection(Traffic traffic) {
         super(traffic);
     }
 

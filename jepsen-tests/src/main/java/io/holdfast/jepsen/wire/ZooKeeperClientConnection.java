@@ -20,8 +20,11 @@ import org.apache.zookeeper.proto.ConnectResponse;
 import org.apache.zookeeper.proto.ReplyHeader;
 import org.apache.zookeeper.proto.RequestHeader;
 
-/** A line to the ZooKeeper port, with one session. An answer is a reply with its header. A missing node is no error. */
-public final class KeeperLine extends PipelinedLine {
+/**
+ * A connection to the ZooKeeper port, with one session. An answer is a reply with its header. A missing node is no
+ * error.
+ */
+public final class ZooKeeperClientConnection extends PipelinedConnection {
     private static final int NOTIFICATION_XID = -1;
     private static final int PING_XID = -2;
     private static final int AUTH_XID = -4;
@@ -34,19 +37,19 @@ public final class KeeperLine extends PipelinedLine {
     // Only for the thread that reads.
     private boolean hasSession;
 
-    /** Prepares a line with a new session. */
-    public KeeperLine(Traffic traffic, Duration sessionTimeout) {
+    /** Prepares a connection with a new session. */
+    public ZooKeeperClientConnection(Traffic traffic, Duration sessionTimeout) {
         this(traffic, new ConnectResponse(0, (int) sessionTimeout.toMillis(), 0, new byte[16], false));
     }
 
-    private KeeperLine(Traffic traffic, ConnectResponse session) {
+    private ZooKeeperClientConnection(Traffic traffic, ConnectResponse session) {
         super(traffic);
         this.session = session;
     }
 
-    /** {@return a line that resumes the session of this one, or starts a new one if that has expired} */
-    public KeeperLine successor(Traffic traffic) {
-        return new KeeperLine(traffic, session);
+    /** {@return a connection that resumes the session of this one, or starts a new one if that has expired} */
+    public ZooKeeperClientConnection successor(Traffic traffic) {
+        return new ZooKeeperClientConnection(traffic, session);
     }
 
     /** {@return a request; all have the same xid, because replies arrive in order} */
