@@ -1,10 +1,11 @@
 """Runs usual and generated blocks of `async with locks.try_lock(name) as held:` while another client holds the lock.
 
-No block may work. A block that tests first, and whose work needs the lock, must not be refused.
+No block may work without a warning. A block whose test guards its work must not be refused.
 """
 
 import asyncio
 import contextlib
+import itertools
 import random
 import sys
 import unittest
@@ -23,11 +24,17 @@ async def other(*_, **__): pass
 async def work(*_): write()
 def is_ours(lock): return lock is not None
 def token_of(lock): return lock.token if lock else None
-async def run_if(name, lock=None):
+async def run_if(name, lock):
+    if lock: await work()
+async def save(name, lock=None):
+    if lock: await work(lock.token)
+    else: await work()
+async def save_unless_none(lock=None):
     if lock: await work()
 async def run_anyway(lock):
     if not lock: log.info("busy")
     await work()
+metrics.rollup = work
 class Job:
     async def run(self, lock, spare=None):
         if lock is None: return
@@ -44,20 +51,19 @@ async def is_leader():
 """
 # A block that begins with `async with` brings its own first line.
 GET_NONE = [
+    "await run_if('a', held)",
+    "return await run_if('a', lock=held)",
+    "state.leads = held is not None\nif state.leads: await work()",
+    "state.leads = bool(held)\nif not state.leads: return\nawait work()",
+    f"{USUAL[:-5]}state.held:\n if state.held: await work()",
+    "state.held = held\nif held: await work()",
+    "return held is not None",
+    "state.held = held",
     "if not held or not todo: return []\nawait work()",
-    "if not todo or held is None:\n await other()\n return {'status': 'skipped'}\nawait work()",
-    "if held is None or not todo:\n await asyncio.sleep(0)\n continue\nawait work()",
     "if held is None or not todo: raise KeyError('busy')\nawait work()",
-    "if not held or await other():\n return await other()\nawait work()",
-    "if held and todo: await work()\nelse: count += 1",
-    "if todo and held: await work()\nelse: stats['n'] += 1",
-    "if held and todo: await work()\nelif stats: await other()\nelse: await other(1)",
-    "if held and todo:\n await work()\n return True\nawait other()\nreturn False",
     "if held and held.is_held: await work()\nelse: await other()",
     "if held and todo: await work()\nelse: log.info('skipped %s', todo, extra={'a': 1})",
     "if held: await work()\nelse:\n metrics.inc('busy')\n await asyncio.sleep(0)\n continue",
-    "if held: await work()\nawait asyncio.sleep(0)",
-    "if held: await work()\nmetrics.inc('ran' if held else 'busy')",
     "got = held is not None\nif got: await work()",
     "busy = not held\nif busy: return await other()\nawait work()",
     "got = bool(held)\nif got is False: return\nawait work()",
@@ -68,27 +74,19 @@ GET_NONE = [
     "token = held and held.token\nif token: await work(token)",
     "state.is_leader = held is not None\nif held: await work()",
     "stats['ran'] = bool(held)\nif held: await work()",
-    "await other(acquired=held is not None)\nif held: await work()",
     "print('', end='', flush=True)\nif held: await work()",
     "print(end='', file=sys.stderr)\nif not held: return\nawait work()",
-    "log.info('%d jobs at %s', len(todo), time.time())\nif held: await work()",
     "state.log.debug(f'got {held!r} for {todo[0]:>3}')\nif held: await work()",
-    "log.debug('got %s' % held if todo else '{}'.format(', '.join(['a'])))\nif held: await work()",
     "logging.getLogger('blocks').info('trying')\nif held: await work()",
-    "start = time.monotonic()\nif held: await work()\nlog.info('%s', round(time.monotonic() - start, 2))",
     "tries = 0\ntries += 1\nif held: await work()",
-    "done = []\nif held: done.append(await work())\nreturn {'done': done, 'count': len(done)}",
     "if not todo: raise ValueError('nothing to do')\nif held: await work()",
     "try:\n if held: await work()\nexcept ValueError: log.exception('failed')",
     "try:\n if held: await work()\nexcept Exception as e:\n await other(e)\n raise",
-    "try:\n if not held: return await other()\n await work()\nexcept Exception: await other()",
     "try:\n log.debug('trying')\n if held: await work()\nexcept Exception: await other()",
-    "try:\n if not held: raise KeyError\n await work()\nexcept KeyError: await other()",
     "try:\n if not held: return\n await work()\nfinally: log.info('done')",
     "try:\n if held: await work()\nfinally:\n if held: await work()",
     "if not held: return\ntry: await work()\nfinally: await work()",
     "if held:\n try: await work()\n finally:\n  async with session(): await work()\nelse: await other()",
-    "with contextlib.suppress(KeyError):\n if held: await work()",
     "for it in todo:\n if not held: break\n await work(it)",
     "while held and held.is_held:\n await work()\n break",
     "while held: await work()\nreturn 0",
@@ -100,12 +98,7 @@ GET_NONE = [
     "if held: await work()\nreturn 'ran' if held else 'skipped', 200",
     "if not held:\n if not todo: log.info(held.token)\n return\nawait work()",
     "if is_ours(held): await work()",
-    "await run_if('a', held)",
-    "return await run_if('a', lock=held)",
     "await job.run(held)",
-    f"{USUAL[:-1]}, locks.try_lock('b') as second:\n if held and second: await work()",
-    "async with locks.try_lock('b') as first, locks.try_lock('a') as held:\n if not first or not held: return\n write()",
-    f"{USUAL[:-1]}, session() as it:\n if not held: return\n await work(it)",
     "async with is_leader() as leads:\n if leads: await work()",
     "async with session() as it:\n if await it.enter_async_context(locks.try_lock('a')): await work()\nawait other()",
 ]
@@ -114,7 +107,53 @@ if sys.version_info >= (3, 10):
         "match held:\n case None: return await other()\n case _: await work()",
         "match held:\n case aio.Held(): await work()\n case _: await other()",
     ]
+GET_NONE_AND_A_WARNING = [
+    "if not todo or held is None:\n await other()\n return {'status': 'skipped'}\nawait work()",
+    "if held is None or not todo:\n await asyncio.sleep(0)\n continue\nawait work()",
+    "if not held or await other():\n return await other()\nawait work()",
+    "if held and todo: await work()\nelse: count += 1",
+    "if todo and held: await work()\nelse: stats['n'] += 1",
+    "if held and todo: await work()\nelif stats: await other()\nelse: await other(1)",
+    "if held and todo:\n await work()\n return True\nawait other()\nreturn False",
+    "if held: await work()\nawait asyncio.sleep(0)",
+    "if held: await work()\nmetrics.inc('ran' if held else 'busy')",
+    "await other(acquired=held is not None)\nif held: await work()",
+    "log.info('%d jobs at %s', len(todo), time.time())\nif held: await work()",
+    "log.debug('got %s' % held if todo else '{}'.format(', '.join(['a'])))\nif held: await work()",
+    "start = time.monotonic()\nif held: await work()\nlog.info('%s', round(time.monotonic() - start, 2))",
+    "done = []\nif held: done.append(await work())\nreturn {'done': done, 'count': len(done)}",
+    "try:\n if not held: return await other()\n await work()\nexcept Exception: await other()",
+    "try:\n if not held: raise KeyError\n await work()\nexcept KeyError: await other()",
+    "with contextlib.suppress(KeyError):\n if held: await work()",
+    f"{USUAL[:-1]}, locks.try_lock('b') as second:\n if held and second: await work()",
+    "async with locks.try_lock('b') as first, locks.try_lock('a') as held:\n if not first or not held: return\n write()",
+    f"{USUAL[:-1]}, session() as it:\n if not held: return\n await work(it)",
+    "with contextlib.nullcontext():\n if held: await work()",
+    "if held: await held.lost.wait()\nawait asyncio.sleep(0)",
+    "await other()\nawait run_if('a', held)",
+]
+# These cannot be told from the blocks above.
+WORK_WITH_A_WARNING = [
+    "if held and todo: await other()\nawait work()",
+    "if held and await other(): return\nawait work()",
+    "if held and held.lost.is_set(): return await other()\nawait work()",
+    "if held:\n if not todo: return await other()\nawait work()",
+    "if held: await other()\nif held and not todo: return\nawait work()",
+    "while held and todo:\n await other()\nawait work()",
+    "try:\n if held: return await other()\nexcept KeyError: pass\nawait work()",
+    "if held and not todo: await work(held.token)\nelse: await work()",
+]
 GET_NOT_ACQUIRED = [
+    "await save('a', held)",
+    "await save('a', lock=held)",
+    "await save_unless_none(held)",
+    "await work(fenced=held is not None)",
+    "token = held.token if held else None\nawait work(token)",
+    "log.info('%s', held.token if held else None)\nawait metrics.rollup()",
+    "if held: held.on_lost(print)\nawait work()",
+    "assert held\nawait work()",
+    "state.leads = held is not None\nstate.leads = True\nif state.leads: await work()",
+    f"{USUAL[:-9]}:\n pass",
     "await work(held)",
     "await work(held.token)",
     "await work(token_of(held))",
@@ -125,14 +164,8 @@ GET_NOT_ACQUIRED = [
     "if not held and not todo: return\nawait work()",
     "if not held or not todo: log.info('busy')\nawait work()",
     "if held or todo: await work()",
-    "if held and todo: await other()\nawait work()",
     "if held and todo: pass\nawait work()",
     "if held and not todo: return\nawait work()",
-    "if held and await other(): return\nawait work()",
-    "if held and held.lost.is_set(): return await other()\nawait work()",
-    "if held:\n if not todo: return await other()\nawait work()",
-    "if held: await other()\nif held and not todo: return\nawait work()",
-    "while held and todo:\n await other()\nawait work()",
     "got = held is not None\ngot = True\nif got: await work()",
     "got = held is not None\nif got is None: return\nawait work()",
     "held = held or todo\nif held: await work()",
@@ -147,7 +180,6 @@ GET_NOT_ACQUIRED = [
     "if not held: log.info('busy')\n[write][0]()",
     "if not held: log.info('busy')\ntry: stats['cached']\nexcept KeyError: await work()",
     "if not held: log.info('busy')\ntry: state.cached\nexcept AttributeError: await work()",
-    "try:\n if held: return await other()\nexcept KeyError: pass\nawait work()",
     "try:\n if not held: raise KeyError\nfinally: await work()",
     f"{USUAL[:-1]}, working():\n if held: pass",
     f"{USUAL[:-1]}, session():\n await work()",
@@ -157,6 +189,29 @@ GET_NOT_ACQUIRED = [
         "async with session() as it:\n with contextlib.suppress(KeyError):\n"
         "  if not await it.enter_async_context(locks.try_lock('a')): raise KeyError\n await work()"
     ),
+]
+
+# In a program that catches NotAcquired, only the forms for which version 0.4.0 gives None get it.
+PLAIN = [
+    "if held: await work()",
+    "if held is None:\n await other()\n return\nawait work()",
+    "if isinstance(held, aio.Held): await work()\nelse: log.info('busy')",
+    "return await work() if held else await other()",
+]
+NOT_PLAIN = [
+    "await save('a', held)",
+    "await run_if('a', held)",
+    "log.info('trying')\nif held: await work()",
+    "if held: await other()\nawait work()",
+    "if held: await work()\nlog.info('done')",
+    "if held and todo: await work()",
+    "try:\n if held: await work()\nfinally: pass",
+    "async with is_leader() as leads:\n if leads: await work()",
+]
+CATCHING = [
+    "try: await run()\nexcept NotAcquired: return 'busy'",
+    "try:\n try: await run()\n finally: pass\nexcept OSError: pass\nexcept (KeyError, aio.NotAcquired): return 'busy'",
+    "with contextlib.suppress(KeyError, NotAcquired): return await run()\nreturn 'busy'",
 ]
 
 
@@ -202,27 +257,43 @@ def program(choice, is_correct):
 
 
 class TryBlocks(unittest.IsolatedAsyncioTestCase):
-    async def outcome(self, block):
+    async def outcome(self, block, caller="await run()"):
         """Returns whether the block was refused, whether it got a warning, and whether it worked."""
         cluster, writes = InMemoryCluster(), []
         cluster.connect().lease("a", ttl=600)
         lines = block.split("\n") if block.startswith("async with") else [USUAL, *inside(block.split("\n"))]
         source = "\n".join([HELPERS, "async def run():", " global count", " for _ in 'a':", *inside(inside(lines))])
+        source = "\n".join([source, "async def call():", *inside(caller.split("\n"))])
         asyncio.get_running_loop().set_debug(False)
         async with cluster.connect_async() as locks:
-            names = {"locks": locks, "aio": aio, "write": lambda: writes.append(1)}
+            names = {"locks": locks, "aio": aio, "NotAcquired": NotAcquired, "write": lambda: writes.append(1)}
             exec(source, names)  # noqa: S102
             with warnings.catch_warnings(record=True) as caught:
                 warnings.simplefilter("always")
-                (result,) = await asyncio.gather(names["run"](), return_exceptions=True)
+                (result,) = await asyncio.gather(names["call"](), return_exceptions=True)
         if isinstance(result, Exception) and not isinstance(result, (NotAcquired, KeyError)):
             raise result
-        return isinstance(result, NotAcquired), any("try_lock" in str(it.message) for it in caught), bool(writes)
+        is_refused = isinstance(result, NotAcquired) or result == "busy"
+        return is_refused, any("try_lock" in str(it.message) for it in caught), bool(writes)
 
     async def test_a_usual_block_that_skips_its_work_gets_none(self):
         for block in GET_NONE:
             with self.subTest(block):
                 self.assertEqual(await self.outcome(block), (False, False, False))
+
+    async def test_a_block_with_further_work_beside_its_test_gets_none_and_a_warning(self):
+        for block in GET_NONE_AND_A_WARNING + WORK_WITH_A_WARNING:
+            with self.subTest(block):
+                self.assertEqual(await self.outcome(block), (False, True, block in WORK_WITH_A_WARNING))
+
+    async def test_a_program_that_catches_the_refusal_gets_none_only_for_a_plain_test(self):
+        for caller, block in itertools.product(CATCHING, PLAIN + NOT_PLAIN):
+            with self.subTest(block, caller=caller):
+                self.assertEqual(await self.outcome(block, caller), (block in NOT_PLAIN, False, False))
+
+    async def test_a_handler_for_other_code_does_not_count(self):
+        caller = "try: await other()\nexcept NotAcquired: pass\ntry: await run()\nexcept KeyError: raise NotAcquired"
+        self.assertEqual(await self.outcome("got = bool(held)\nif got: await work()", caller), (False, False, False))
 
     async def test_a_similar_block_that_could_work_without_the_lock_is_refused(self):
         for block in GET_NOT_ACQUIRED:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import bisect
 import dis
 import functools
+import itertools
 import re
 import sys
 from collections.abc import Iterator
@@ -12,7 +13,7 @@ from types import CodeType
 from typing import Any, NamedTuple
 
 # The instructions between the call of `__aenter__` and the one that takes its result.
-AWAIT = (
+_AWAIT = (
     *("CLEANUP_THROW", "END_SEND", "GET_AWAITABLE", "JUMP_BACKWARD_NO_INTERRUPT", "LOAD_CONST"),
     *("NOP", "RESUME", "SEND", "SETUP_ASYNC_WITH", "YIELD_FROM", "YIELD_VALUE"),
 )
@@ -114,7 +115,33 @@ def _translate(code: CodeType) -> Iterator[Step]:
 
 
 def result_of_await(steps: list[Step], inside: int) -> int:
-    return next(i for i in range(inside, len(steps)) if steps[i].name not in AWAIT)
+    return next(i for i in range(inside, len(steps)) if steps[i].name not in _AWAIT)
+
+
+@functools.lru_cache(maxsize=256)
+def catches(code: CodeType, offset: int, name: str) -> bool:
+    """Tells whether an `except` or `with` around an instruction names an error, as in `with suppress(KeyError):`."""
+    if name not in code.co_names + code.co_varnames + code.co_freevars + code.co_cellvars:
+        return False
+    steps, handlers = steps_of(code), []
+    handler = [it for it in steps if it.offset <= offset][-1].handler
+    while handler is not None:
+        handlers.append(handler)
+        handler = steps[handler].handler
+    for i, step in enumerate(steps):
+        if step.name == "WITH" and steps[i + 1].handler in handlers:
+            manager = itertools.takewhile(lambda it: it.name.startswith(("LOAD_", "CALL")), reversed(steps[:i]))
+            if any(it.value == name for it in manager):
+                return True
+    while handlers:
+        first = handlers.pop()
+        end = next(i for i in range(first, len(steps)) if steps[i].target is not None or steps[i].name in LEAVES)
+        clause, next_clause = steps[first : end + 1], steps[end].target
+        if next_clause is not None and any("EXC_MATCH" in it.name for it in clause):
+            if any(it.value == name for it in clause):
+                return True
+            handlers.append(next_clause)
+    return False
 
 
 class Block:

@@ -1,49 +1,34 @@
 """Decides what the block of `async with locks.try_lock(name)` gets if another client holds the lock.
 
-A context manager cannot skip its block. So this module follows the block twice, with the lock and with None. The block
-gets None if it tests the value, and no work is on both paths. Work is each instruction that is not known to be
-harmless, also one of a later Python.
+A context manager cannot skip its block. So this module follows the block twice, with the lock and with None:
+
+1. A program that catches NotAcquired relies on it. It gets None only if the whole block is one plain test of the value.
+2. Any other block gets None if its test guards work, with a warning if further work is on both paths.
+3. The rest would work without the lock, and gets NotAcquired and a warning.
 """
 
 from __future__ import annotations
 
 import functools
 import inspect
-import itertools
 import re
 import warnings
 from collections.abc import Iterator
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
-from ._bytecode import AWAIT, LEAVES, Block, Step, result_of_await, steps_of
+from ._bytecode import LEAVES, Block, Step, catches, result_of_await, steps_of
 
 _MAX_STATES = 20_000
+_CAN_AWAIT = inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR | inspect.CO_GENERATOR
 _LOADS = "LOAD_FAST", "LOAD_DEREF", "LOAD_GLOBAL", "LOAD_NAME"
 _STORES = "STORE_FAST", "STORE_CELL", "STORE_DEREF", "STORE_GLOBAL", "STORE_NAME"
+_CALLS = "CALL", "GET_AWAITABLE", "GET_ANEXT", "WITH"
 _NO_RESULT = "POP_", "JUMP", "NOP", "RESUME", "SETUP_"
-_CANNOT_FAIL = (
-    *(*_NO_RESULT, *_LOADS, *_STORES, "LOAD_CONST", "PUSH_", "COPY", "SWAP", "ROT_", "TO_BOOL", "UNARY_NOT", "IS_OP"),
-    *("BUILD_", "FORMAT_", "CONVERT_VALUE", "RETURN_", "END_", "SEND", "YIELD_"),
-)
-_HARMLESS = (
-    *(*AWAIT, *_CANNOT_FAIL, "LOAD_", "BINARY_", "UNARY_", "COMPARE_OP", "CONTAINS_OP", "LIST_", "DICT_", "MAP_ADD"),
-    *("GET_ITER", "FOR_ITER", "UNPACK_", "MATCH_", "MAKE_", "SET_", "GEN_START", "DELETE_FAST", "INTRINSIC_"),
-    *("ASSERT", "RAISE_", "RERAISE", "CHECK_EXC_MATCH", "WITH_EXCEPT_START"),
-)
-_LOG_FUNCTION = re.compile(
-    r"print|(.*[._])?(log(ger|ging)?\.(debug|info|warn(ing)?|error|exception|critical|log|getLogger|bind)|metrics\..*)",
-    re.IGNORECASE,
-)
-_HARMLESS_FUNCTION = re.compile(
-    r"bool|float|int|isinstance|len|repr|round|str(\.format|\.join)?|(asyncio|anyio)\.sleep|os\.getpid"
-    r"|time\.(time|monotonic|perf_counter)|(datetime\.)+(now|utcnow)"
-)
-# Context managers that only provide something to the work inside them.
-_RESOURCE = re.compile(
-    r"(.*[._])?(lock|mutex|semaphore|\w*session|transaction|atomic|begin|connect(ion)?|acquire|cursor|timeout|span"
-    r"|suppress|nullcontext|\w*ExitStack)",
-    re.IGNORECASE,
+_MOVES = *_NO_RESULT, *_LOADS, *_STORES, "STORE_ATTR", "LOAD_CONST", "COPY", "SWAP", "ROT_"
+_CAN_FAIL = *_CALLS, "BINARY_", "LOAD_ATTR", "RAISE_", "RERAISE", "UNPACK_", "FOR_ITER"
+_LOGGING = re.compile(
+    r"print|(.*[._])?log(ger|ging)?\.(debug|info|warn(ing)?|error|exception|critical|log|getLogger|bind)", re.IGNORECASE
 )
 
 
@@ -57,47 +42,55 @@ class _Known(NamedTuple):
 
 
 _Values = tuple[_Known, _Known]  # without the lock, and with it
-_Helpers = tuple[tuple[str, CodeType, int], ...]  # the name in the block, the code, and the number of bound arguments
+_Helpers = tuple[tuple[str, CodeType, int, frozenset[str]], ...]  # name, code, bound arguments, optional parameters
 _LOCK = _Known(None, "lock"), _Known("held", "lock")
 _TEST = _Known(False, "test"), _Known(True, "test")
-_NULL, _RESULT = "(the empty slot of a call)", "(the result of a call)"
+_NULL, _RESULT, _HELD = "(the empty slot of a call)", "(the result of a call)", "(the held lock)"
 
 
 class _Verdict(NamedTuple):
-    skips_work: bool = False
+    gets_none: bool = False
+    shares_work: bool = False
+    """Whether some work runs both with and without the lock."""
+    is_plain: bool = False
+    """Whether the block begins with a test of only the value, and all its other code is in the branches."""
     handed_over: _Values | None = None
     """What a wrapper yields or returns to its caller, which must test it."""
     receivers: frozenset[str] = frozenset()
     """The names of the functions to which the block passes the value."""
-    results: tuple[Any, Any] = (_RESULT, _RESULT)
-    """What a function returns without the lock, and with it."""
 
 
 def accepts_none(frame: FrameType) -> bool:
-    """Takes the frame that calls `__aenter__`, and warns if its block could work without the lock."""
-    values = _LOCK
+    """Takes the frame that calls `__aenter__`, and warns if its block has work that does not depend on the lock."""
+    if _expects_not_acquired(frame):
+        return _judge_block(frame.f_code, frame.f_lasti, frozenset(), _LOCK, ()).is_plain
+    values, shares_work = _LOCK, False
     while True:
         caller, frame = frame, outside_contextlib(frame)
         # The variables of the function that refer to the exit stack, if one enters the block.
         stack = caller.f_locals.get("self") if caller.f_code.co_name == "enter_async_context" else None
         names = frozenset(name for name, it in frame.f_locals.items() if it is stack) if stack else frozenset()
         verdict = _judge_block(frame.f_code, frame.f_lasti, names, values, ())
-        if not verdict.skips_work and verdict.receivers:
+        if verdict.shares_work and verdict.receivers:
             verdict = _judge_block(frame.f_code, frame.f_lasti, names, values, tuple(_find(frame, verdict.receivers)))
+        shares_work |= verdict.shares_work
         if not verdict.handed_over or not frame.f_back:
             break
         frame, values = frame.f_back, verdict.handed_over
-    if not verdict.skips_work:
+    if shares_work or not verdict.gets_none:
         warnings.warn_explicit(
-            "the block of try_lock could work without the lock, so it ends with NotAcquired if another client holds"
-            " it; put all its work under `if held:`, or use `locks.lock(name, wait=0)`",
+            "a part of the block of try_lock also runs without the lock; if it needs the lock, put it under `if held:`,"
+            " and otherwise move it out of the block"
+            if verdict.gets_none
+            else "the block of try_lock would work without the lock, so it ends with NotAcquired if another client"
+            " holds it; put its work under `if held:`, or use `locks.lock(name, wait=0)`",
             RuntimeWarning,
             frame.f_code.co_filename,
             frame.f_lineno,
             frame.f_globals.get("__name__", ""),
             frame.f_globals.setdefault("__warningregistry__", {}),
         )
-    return verdict.skips_work
+    return verdict.gets_none
 
 
 def outside_contextlib(frame: FrameType) -> FrameType:
@@ -107,16 +100,27 @@ def outside_contextlib(frame: FrameType) -> FrameType:
     return frame
 
 
-def _find(frame: FrameType, names: frozenset[str]) -> Iterator[tuple[str, CodeType, int]]:
+def _expects_not_acquired(frame: FrameType) -> bool:
+    """Looks at the frame and at those that await it, up to the event loop."""
+    while not catches(frame.f_code, frame.f_lasti, "NotAcquired"):
+        if not frame.f_back or not frame.f_back.f_code.co_flags & _CAN_AWAIT:
+            return False
+        frame = frame.f_back
+    return True
+
+
+def _find(frame: FrameType, names: frozenset[str]) -> Iterator[tuple[str, CodeType, int, frozenset[str]]]:
     """Looks up functions and methods without running code of the program."""
     for name in sorted(names):
         first, *attributes = name.split(".")
         owner, found = None, frame.f_locals.get(first, frame.f_globals.get(first))
         for attribute in attributes:
             owner, found = found, inspect.getattr_static(found, attribute, None)
-        if inspect.isfunction(found):
+        if inspect.isfunction(found) and not found.__code__.co_flags & _CAN_AWAIT & ~inspect.CO_COROUTINE:
+            code = found.__code__
             is_method = bool(attributes) and inspect.getattr_static(type(owner), attributes[-1], None) is found
-            yield name, found.__code__, int(is_method)
+            optional = code.co_varnames[code.co_argcount - len(found.__defaults__ or ()) : code.co_argcount]
+            yield name, code, int(is_method), frozenset((*optional, *(found.__kwdefaults__ or ())))
 
 
 @functools.lru_cache(maxsize=256)
@@ -130,34 +134,42 @@ def _judge_block(code: CodeType, offset: int, stacks: frozenset[str], values: _V
     block = Block(steps, own[-1] if own else None)
     if not own or block.depth(start) is None:
         return _Verdict()  # the lock would outlive the function, whose caller is unknown
-    return _compare(block, [_State(start, (it,)) for it in values], helpers)
+    without, holding = (_Path(block, _State(start, (it,)), helpers) for it in values)
+    if without.is_refused or holding.is_refused:
+        return _Verdict()
+    shared = without.work & holding.work
+    verdict = _Verdict(shares_work=bool(shared), receivers=frozenset(without.receivers))
+    if lines := {line for line, _ in without.yields} & {line for line, _ in holding.yields}:
+        yielded = [{value for line, value in it.yields if line in lines} for it in (without, holding)]
+        if handed_over := next((it for it in (_LOCK, _TEST) if yielded == [{it[0]}, {it[1]}]), None):
+            return verdict._replace(handed_over=handed_over)
+        verdict = verdict._replace(shares_work=True)  # the caller works at the yield
+    only_stores = steps[start].name != "POP_TOP" and all(steps[i].name.startswith(_MOVES) for i in without.visited)
+    return verdict._replace(
+        gets_none=bool(holding.calls - without.calls) if verdict.shares_work else without.has_tested or only_stores,
+        is_plain=not verdict.shares_work and _is_plain(steps, start, without, holding),
+    )
+
+
+def _is_plain(steps: list[Step], start: int, without: _Path, holding: _Path) -> bool:
+    """Recognizes the forms for which version 0.4.0 gives None."""
+    test = next((i for i in range(start + 1, len(steps)) if steps[i].target is not None), start)
+    before, both = steps[start + 1 : test], without.visited & holding.visited
+    later = [steps[i] for i in without.visited | holding.visited if i > test]
+    return (
+        test in without.tests
+        and not any(it.name.startswith(("STORE_", "POP_TOP", "NOP", "SETUP_", "WITH")) for it in before)
+        and not any("_IF_" in it.name and it.line == steps[test].line for it in later)
+        and not any(steps[i].name.startswith((*_LOADS, *_CALLS)) for i in both if i > test)
+    )
 
 
 @functools.lru_cache(maxsize=256)
-def _judge_helper(code: CodeType, parameter: str, values: _Values) -> _Verdict:
-    starts = [_State(0, variables=frozenset({(parameter, it)})) for it in values]
-    verdict = _compare(Block(steps_of(code), None), starts, ())
-    if code.co_flags & (inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR):
-        return _Verdict()
-    return verdict._replace(results=(_RESULT, _RESULT)) if code.co_flags & inspect.CO_COROUTINE else verdict
-
-
-def _compare(block: Block, starts: list[_State], helpers: _Helpers) -> _Verdict:
-    without = _Path(block, starts[0], helpers)
-    holding = _Path(block, starts[1], helpers, without)
-    if without.work & holding.reached:
-        # The `else` of `if held and todo:` is written for None, although it can run with the lock too. That is not
-        # certain for `if held and held.token < 5:`, or if the other branch has no work.
-        branches = {it for it in without.branches if it[0] not in holding.attribute_lines}
-        narrower = _Path(block, starts[1], helpers, without, frozenset(branches))
-        holding = narrower if narrower.has_worked else holding
-    refusal = _Verdict(receivers=frozenset(without.receivers))
-    if without.work & holding.reached or without.is_refused or holding.is_refused:
-        return refusal
-    if lines := {line for line, _ in without.yields} & {line for line, _ in holding.yields}:
-        yielded = [{value for line, value in it.yields if line in lines} for it in (without, holding)]
-        return refusal._replace(handed_over=next((it for it in (_LOCK, _TEST) if yielded == [{it[0]}, {it[1]}]), None))
-    return _Verdict(without.has_tested, results=(without.result(), holding.result()))
+def _judge_helper(code: CodeType, parameter: str) -> tuple[_Path, _Path] | None:
+    """Returns the paths of a function that tests its parameter, and does no work for None."""
+    block = Block(steps_of(code), None)
+    without, holding = (_Path(block, _State(0, variables=frozenset({(parameter, it)})), ()) for it in _LOCK)
+    return (without, holding) if without.has_tested and not without.work and not without.is_refused else None
 
 
 class _State(NamedTuple):
@@ -165,9 +177,7 @@ class _State(NamedTuple):
     stack: tuple[Any, ...] = ()
     """The top of the stack. The values below it are unknown."""
     variables: frozenset[tuple[str, _Known]] = frozenset()
-    has_worked: bool = False
-    handles_own_error: bool = False
-    """Whether this is the handler of an error in code that runs only with the lock."""
+    """Also attributes, with names such as `self.is_leader`."""
 
     def top(self, count: int) -> tuple[Any, ...]:
         return (("",) * count + self.stack)[len(self.stack) :]
@@ -178,30 +188,30 @@ class _State(NamedTuple):
             stack = stack[1:]
         return self._replace(step=self.step + 1, stack=stack)
 
+    def storing(self, name: str, value: Any, is_local: bool) -> _State:
+        variables = {it for it in self.variables if it[0] != name}
+        if isinstance(value, _Known) and (is_local or value.source != "constant"):
+            variables.add((name, value))
+        return self._replace(variables=frozenset(variables))
+
 
 class _Path:
-    """What a block can do without the lock or, if it is given that path, with the lock."""
+    """What a block can do for one value of `try_lock`."""
 
-    def __init__(
-        self,
-        block: Block,
-        start: _State,
-        helpers: _Helpers,
-        without: _Path | None = None,
-        avoided_branches: frozenset[tuple[int, int]] = frozenset(),
-    ) -> None:
-        self._block, self._helpers, self._without, self._avoided = block, helpers, without, avoided_branches
+    def __init__(self, block: Block, start: _State, helpers: _Helpers) -> None:
+        self._block, self._helpers = block, helpers
         self.visited: set[int] = set()
+        self.tests: set[int] = set()
+        """The jumps that depend on the value."""
         # Python copies code, such as that of `finally`. So these sets contain a line and a name instead of a step.
-        self.reached: set[tuple[int, str]] = set()
+        self.calls: set[tuple[int, str]] = set()
+        """The calls and awaits, except those for the log."""
         self.work: set[tuple[int, str]] = set()
-        self.branches: set[tuple[int, int]] = set()
-        """The line of each test of the value, and the step that follows it."""
-        self.attribute_lines: set[int] = set()
+        """The calls, and the changes of objects that outlive the function."""
         self.receivers: set[str] = set()
         self.yields: set[tuple[int, Any]] = set()
         self._results: set[Any] = set()
-        self.has_tested = self.has_worked = self.is_refused = False
+        self.has_tested = self.is_refused = False
         todo, seen = [start], set()
         while todo and not self.is_refused:
             state = todo.pop()
@@ -215,84 +225,73 @@ class _Path:
         return _Known(first.value, "test") if isinstance(first, _Known) and len(self._results) == 1 else _RESULT
 
     def _follow(self, state: _State) -> list[_State]:
-        i, step = state.step, self._block.steps[state.step]
-        self.visited.add(i)
+        step = self._block.steps[state.step]
+        self.visited.add(state.step)
         subject = step.value if isinstance(step.value, str) else ""
         if step.name == "CALL":
             subject, is_work, states = self._call(state, step)
         else:
             is_work, states = self._is_work(state, step), self._execute(state, step)
-        if not state.handles_own_error:
+        if is_work:
             key = step.line, f"{step.name} {subject}"
-            self.reached.add(key)
-            self.work.update([key] * is_work)
-        if is_work and self._avoided and not self._is_in_condition(i):
-            self.has_worked, state = True, state._replace(has_worked=True)
-            states = [it._replace(has_worked=True) for it in states]
-        if step.handler is not None and self._block.depth(i) and self._can_fail(state, step, subject):
-            is_own = self._without is not None and i not in self._without.visited and step.name != "RAISE_VARARGS"
-            is_own |= state.handles_own_error
-            states.append(state._replace(step=step.handler, stack=(), handles_own_error=is_own))
+            self.work.add(key)
+            self.calls.update([key] * (step.name in _CALLS))
+        if step.handler is not None and self._block.depth(state.step) and self._can_fail(state, step, subject):
+            states.append(state._replace(step=step.handler, stack=()))
         return states
-
-    def _is_in_condition(self, i: int) -> bool:
-        steps = self._block.steps
-        rest = itertools.takewhile(lambda it: it.line == steps[i].line and it.name != "POP_BLOCK", steps[i:])
-        return any("_IF_" in it.name for it in rest)
 
     def _can_fail(self, state: _State, step: Step, subject: str) -> bool:
         """Assumes that a line for the log does not fail."""
-        if step.name == "LOAD_ATTR" and isinstance(owner := state.top(1)[0], str):
-            subject = f"{owner}.{subject}"
-            return not _LOG_FUNCTION.fullmatch(subject) and self._block.steps[state.step + 1].name != "LOAD_ATTR"
-        return not step.name.startswith(_CANNOT_FAIL) and not (step.name == "CALL" and _LOG_FUNCTION.fullmatch(subject))
+        if step.name == "LOAD_ATTR":
+            if self._block.steps[state.step + 1].name == "LOAD_ATTR":
+                return False
+            subject = f"{state.top(1)[0]}.{subject}"
+        return step.name.startswith(_CAN_FAIL) and not _LOGGING.fullmatch(subject)
 
     def _is_work(self, state: _State, step: Step) -> bool:
-        top = state.top(1)[0]
-        if step.name in ("GET_AWAITABLE", "WITH"):  # a call is judged by itself
-            return top != _RESULT and not (step.name == "WITH" and isinstance(top, str) and _RESOURCE.fullmatch(top))
-        if step.name in ("STORE_DEREF", "STORE_GLOBAL", "STORE_NAME"):
-            return top not in _LOCK + _TEST
-        if step.name in ("STORE_ATTR", "STORE_SUBSCR"):
-            return state.top(-step.effect)[0] not in _TEST
+        if step.name in _CALLS:
+            return state.top(1)[0] != _RESULT  # a call is judged by itself
+        if step.name in ("STORE_ATTR", "STORE_SUBSCR", "STORE_SLICE", "STORE_DEREF", "STORE_GLOBAL", "STORE_NAME"):
+            return state.top(-step.effect)[0] not in _LOCK + _TEST
         if step.name.startswith("INPLACE_"):  # anything but a counter can change a shared object
             operand = self._block.steps[state.step - 1]
             return operand.name != "LOAD_CONST" or not isinstance(operand.value, int)
-        if step.name == "LOAD_ATTR":
-            return top is _LOCK[0]
-        return step.name != "YIELD" and not step.name.startswith(_HARMLESS)
+        return step.name in ("DELETE_ATTR", "DELETE_SUBSCR")
 
     def _call(self, state: _State, step: Step) -> tuple[str, bool, list[_State]]:
         """Returns the name of the function, whether the call is work, and the next states."""
         function, *arguments = [it for it in state.top(1 - step.effect) if it != _NULL] or [""]
         name, following = function if isinstance(function, str) else "", self._block.steps[state.step + 1].name
-        result: Any = _RESULT
         is_test = name == "bool" or (name == "isinstance" and str(arguments[-1]).endswith("Held"))
+        result: Any = _RESULT
+        is_work = False
         if name == "sys.exit":
             return name, True, []
         if is_test and arguments and arguments[0] in _LOCK + _TEST:
             result = self._test(arguments[0], bool(arguments[0].value))
-        is_harmless = (
-            _LOG_FUNCTION.fullmatch(name)
-            or _HARMLESS_FUNCTION.fullmatch(name)
-            or following == "RAISE_VARARGS"
-            or (following == "WITH" and _RESOURCE.fullmatch(name))
-            or (not name and state.top(3) == (_Known(None),) * 3)  # the end of a `with`
-            or any(it in _TEST for it in arguments)
-        )
-        position = next((k for k, it in enumerate(arguments) if it in _LOCK), None)
-        if position is not None and not is_harmless:
-            self.receivers.add(name)
-            keywords = (None,) * (len(arguments) - len(step.value)) + step.value
-            for _, code, bound in (it for it in self._helpers if it[0] == name):
-                parameters = code.co_varnames[bound : code.co_argcount] + ("",) * len(arguments)
-                verdict = _judge_helper(code, keywords[position] or parameters[position], _LOCK)
-                if verdict.skips_work:
-                    is_harmless = self.has_tested = True
-                    result = verdict.results[self._without is not None]
-        if name == "logging.getLogger" or (name.endswith(".bind") and _LOG_FUNCTION.fullmatch(name)):
-            result = "logger"
-        return name, not is_harmless, [state.then(1 - step.effect, result)]
+        elif _LOGGING.fullmatch(name):
+            result = "logger" if name.endswith((".getLogger", ".bind")) else _RESULT
+        elif name.startswith(_HELD):
+            result = ""  # only an await of it is work, as in `await held.lost.wait()`
+        elif helper := self._follow_helper(name, arguments, step.value):
+            self.has_tested, is_work = True, bool(helper.calls)
+            result = _RESULT if following == "GET_AWAITABLE" else helper.result()
+        else:
+            is_end_of_with = not name and state.top(3) == (_Known(None),) * 3
+            is_work = following != "RAISE_VARARGS" and not is_end_of_with
+        return name, is_work, [state.then(1 - step.effect, result)]
+
+    def _follow_helper(self, name: str, arguments: list[Any], keywords: tuple[str, ...]) -> _Path | None:
+        for position, value in enumerate(arguments):
+            if value in _LOCK:
+                self.receivers.add(name)
+                for _, code, bound, optional in (it for it in self._helpers if it[0] == name):
+                    positional = code.co_varnames[bound : code.co_argcount] + ("",) * len(arguments)
+                    parameter = (positional[: len(arguments) - len(keywords)] + keywords)[position]
+                    # For a parameter with a default, None means that the caller needs no lock.
+                    if parameter not in optional and (paths := _judge_helper(code, parameter)):
+                        return paths[_LOCK.index(value)]
+        return None
 
     def _test(self, tested: _Known, result: bool) -> _Known:
         self.has_tested |= tested.source != "constant"
@@ -301,8 +300,6 @@ class _Path:
     def _execute(self, state: _State, step: Step) -> list[_State]:
         name, (below, top) = step.name, state.top(2)
         slot = (_NULL,) * (step.effect - name.startswith(_LOADS))
-        if name in ("POP_EXCEPT", "END_ASYNC_FOR"):
-            state = state._replace(handles_own_error=False)
         if name == "YIELD":
             self.yields.add((step.line, top))
         if name == "RETURN_VALUE":
@@ -314,18 +311,18 @@ class _Path:
         if name.startswith(_LOADS):
             return [state.then(0, *slot, dict(state.variables).get(step.value, step.value))]
         if name in _STORES:
-            variables = {it for it in state.variables if it[0] != step.value}
-            if isinstance(top, _Known) and (name == "STORE_FAST" or top.source != "constant"):
-                variables.add((step.value, top))
-            return [state.then(1)._replace(variables=frozenset(variables))]
+            return [state.then(1).storing(step.value, top, name == "STORE_FAST")]
+        if name == "STORE_ATTR":
+            return [state.then(2).storing(f"{top}.{step.value}", below if top else "", False)]
         if name == "LOAD_CONST":
             is_known = step.value is None or isinstance(step.value, bool)
-            return [state.then(0, _Known(step.value) if is_known else "str" if isinstance(step.value, str) else "")]
+            return [state.then(0, _Known(step.value) if is_known else "")]
         if name == "LOAD_ATTR" and top == _LOCK[1]:
-            self.attribute_lines.update([step.line] * (step.value != "is_held"))
-            return [state.then(1, *slot, {"is_held": _Known(True), "token": _Known("token")}.get(step.value, ""))]
+            known = {"is_held": _Known(True), "token": _Known("token")}
+            return [state.then(1, *slot, known.get(step.value, _HELD))]
         if name == "LOAD_ATTR":
-            return [state.then(1, *slot, f"{top if isinstance(top, str) else ''}.{step.value}")]
+            attribute = f"{top if isinstance(top, str) else ''}.{step.value}"
+            return [state.then(1, *slot, dict(state.variables).get(attribute, attribute))]
         if name in ("PUSH_NULL", "COPY"):
             return [state.then(0, _NULL if name == "PUSH_NULL" else state.top(step.value)[0])]
         if name in ("WITH", "WITH_EXCEPT_START"):
@@ -351,13 +348,12 @@ class _Path:
         if "_IF_" not in step.name:
             return [jumped] if step.name.startswith("JUMP") else [jumped, continued]
         if not isinstance(top, _Known) or "EXC_MATCH" in step.name:
-            others = [it for it in (jumped, continued) if (step.line, it.step) not in self._avoided]
-            return others if others and not state.has_worked else [jumped, continued]
+            return [jumped, continued]
         truth = top.value is not None if "NONE" in step.name else bool(top.value)
         taken = jumped if truth == ("IF_TRUE" in step.name or "IF_NOT_NONE" in step.name) else continued
         if top.source != "constant":
             self.has_tested = True
-            self.branches.add((step.line, taken.step))
+            self.tests.add(state.step)
             # `assert held` is for a type checker, and expects NotAcquired.
-            self.is_refused |= not self._without and self._block.steps[taken.step].name == "ASSERT"
+            self.is_refused |= not top.value and self._block.steps[taken.step].name == "ASSERT"
         return [taken]
