@@ -122,6 +122,7 @@ class ImplicitTransactions(Transactions):
     """For libraries that begin a transaction at the first statement."""
 
     warns_after_a_write = True
+    after_a_joined_commit = "has committed or rolled back|commit.. forbidden"  # psycopg 3 prevents it
 
     def test_a_transaction_commits_after_a_read_with_a_warning(self):
         self.assertRaises(RowMissing, self.update, TOKEN, where={"id": 3})
@@ -155,6 +156,15 @@ class ImplicitTransactions(Transactions):
         self.commit()
         self.assertRaises(StaleToken, present, self.database, TOKEN - 2, self.id())
         self.assertRaises(StaleToken, present, self.database, TOKEN - 1, self.id(), once=True)
+
+    def test_the_error_says_that_a_joined_block_has_committed(self):
+        self.update(TOKEN, add={"stock": 1})
+        with warnings.catch_warnings(), self.assertRaisesRegex(Exception, self.after_a_joined_commit) as caught:
+            warnings.simplefilter("ignore")
+            with fenced_transaction(self.database, TOKEN, self.id()):
+                self.commit()
+                self.update(TOKEN, add={"stock": 10})
+        self.assertEqual(self.row()[1], 6 if isinstance(caught.exception, UsageError) else 5)
 
     def test_a_write_after_a_commit_in_the_block_is_still_fenced(self):
         with self.assertRaisesRegex(StaleToken, "by itself"), fenced_transaction(self.database, TOKEN, self.id()):
@@ -304,6 +314,9 @@ class SqlAlchemyConnection(ImplicitTransactions, KeepsLock, unittest.TestCase):
 
 
 class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
+    if sqlalchemy.__version__ < "2":
+        after_a_joined_commit = "closed transaction"  # this version commits only the savepoint
+
     def connect(self):
         return sqlalchemy.orm.scoped_session(sqlalchemy.orm.sessionmaker(sqlalchemy.create_engine(ENGINE_URL)))
 
@@ -430,6 +443,14 @@ class Django(Transactions, KeepsLock, unittest.TestCase):
         except IndexError as e:
             failure = e
         until(lambda: failure and locks.get("a") is None)
+
+    def test_the_lock_lasts_if_a_missing_row_has_ended_a_savepoint(self):
+        locks = InMemoryCluster().connect()
+        with self.begin():
+            with locks.lock("a", ttl=600) as held, self.assertRaises(RowMissing), self.begin():
+                self.update(held, where={"id": 3})
+            self.assertTrue(locks.check("a", held.token))
+        self.await_free(locks)
 
     def test_a_block_can_ask_for_its_rollback(self):
         with fenced_transaction(self.database, TOKEN, self.id()):

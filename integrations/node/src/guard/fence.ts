@@ -31,8 +31,11 @@ export class Fence {
     if (!this.#lease?.isLive()) this.check(resource);
   }
 
-  /** Checks the hold and sends a write. If it is accepted, the lock lasts until the end of its transaction. */
-  async write<T>(link: Link, resource: string, send: () => Promise<T>, isAccepted: (result: T) => boolean): Promise<T> {
+  /**
+   * Checks the hold and sends a statement. The lock lasts until the end of its transaction, also after a refusal,
+   * because the program can continue under the lock, for example to insert a missing row.
+   */
+  async write<T>(link: Link, resource: string, send: () => Promise<T>): Promise<T> {
     if (this.#lease && !link.onEnd && (await link.isInTransaction())) {
       warnOnce(
         `The write to ${resource} is in a transaction whose end the guard cannot see, so the lock can be released` +
@@ -44,7 +47,7 @@ export class Fence {
     let isPending = false;
     try {
       const result = await send();
-      if (link.onEnd && isAccepted(result)) {
+      if (link.onEnd) {
         link.onEnd(onEnd);
         isPending = true;
       }

@@ -117,7 +117,7 @@ class Presentation {
     for (const name of this.#resources) {
       const sql = "SELECT holdfast.present($1, $2, $3)::text AS newest";
       const send = async () => (await link.execute(sql, [name, fence.token, !this.#once])).rows[0]!.newest;
-      const newest = await fence.write(link, name, send, (it) => it === null);
+      const newest = await fence.write(link, name, send);
       if (newest !== null) throw fence.refusal(name, BigInt(newest as string));
     }
   }

@@ -75,12 +75,11 @@ class RowUpdate {
   async run(): Promise<void> {
     const { token } = this.fence;
     // MySQL locks the row first. A subquery in the update would take a shared lock, and two writers would deadlock.
-    let before = this.#isMysql ? await this.#checkRow() : undefined;
+    let before = this.#isMysql ? await this.#lockRow() : undefined;
     for (let tries = 0; tries < MAX_TRIES; tries++) {
       // MySQL can count only the rows that have changed, and a row that has this token already can stay the same.
       const canBeUnchanged = this.#isMysql && before === token;
-      const isAccepted = (it: { rowCount: number }) => it.rowCount > 0 || canBeUnchanged;
-      const { rows, rowCount } = await this.fence.write(this.link, this.table, () => this.#write(), isAccepted);
+      const { rows, rowCount } = await this.fence.write(this.link, this.table, () => this.#write());
       if (rowCount > 1) throw this.#severalRows(`${rowCount} were written`, true);
       if (rowCount === 1) return token > MAX_INT ? this.#checkStored(rows) : undefined;
       before = await this.#checkRow();
@@ -108,6 +107,18 @@ class RowUpdate {
     const isOnly = `(SELECT count(*) FROM ${this.#target} WHERE ${matches}) = 1`;
     const returning = token > MAX_INT ? ` RETURNING ${this.#storedText}` : "";
     return this.link.execute(`${sql} AND ${LIMIT_WAIT} AND ${isOnly}${returning}`, values);
+  }
+
+  /** Keeps the lock after a refusal too. MySQL reports an open transaction only for a statement without rows. */
+  async #lockRow(): Promise<bigint> {
+    try {
+      return await this.#checkRow();
+    } catch (error) {
+      if (error instanceof RowMissing || error instanceof StaleToken) {
+        await this.fence.write(this.link, this.table, () => this.link.execute("DO 0", []));
+      }
+      throw error;
+    }
   }
 
   /** Returns the token of the row, or throws the reason why the row cannot be written. */

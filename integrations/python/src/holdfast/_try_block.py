@@ -250,7 +250,7 @@ class _Path:
 
     def _is_work(self, state: _State, step: Step) -> bool:
         if step.name in _CALLS:
-            return state.top(1)[0] != _RESULT  # a call is judged by itself
+            return state.top(1) != (_RESULT,)  # a call is judged by itself
         if step.name in ("STORE_ATTR", "STORE_SUBSCR", "STORE_SLICE", "STORE_DEREF", "STORE_GLOBAL", "STORE_NAME"):
             return state.top(-step.effect)[0] not in _LOCK + _TEST
         if step.name.startswith("INPLACE_"):  # anything but a counter can change a shared object

@@ -13,7 +13,7 @@ from typing import Any
 from .._errors import RowMissing, StaleToken
 from .._held import HeldState
 from ._handles import Database, Handle, handle_of, keeping_lock
-from ._rules import Block, Fence, Update
+from ._rules import Block, Fence, Steps, Update
 
 __all__ = ["Database", "RowMissing", "StaleToken", "fenced_transaction", "fenced_update", "present"]
 
@@ -37,8 +37,8 @@ def fenced_update(
     once: also refuses the same token, for a write that must not be repeated. A claim uses the token too.
     """
     fence, handle = Fence(held), handle_of(database)
-    handle.run(Update(handle.dialect, fence, table, values or {}, where, add or {}, once, column).steps())
-    handle.keep_lock(fence, table)
+    update = Update(handle.dialect, fence, table, values or {}, where, add or {}, once, column)
+    _write(handle, fence, table, update.steps())
 
 
 def present(database: Database, held: HeldState | int, resource: str | None = None, *, once: bool = False) -> None:
@@ -48,8 +48,18 @@ def present(database: Database, held: HeldState | int, resource: str | None = No
     """
     fence, handle = Fence(held), handle_of(database)
     resources = fence.resources(handle.dialect, resource)
-    handle.run(fence.present(handle.dialect, resources, once))
-    handle.keep_lock(fence, resources[0])
+    _write(handle, fence, resources[0], fence.present(handle.dialect, resources, once))
+
+
+def _write(handle: Handle, fence: Fence, resource: str, steps: Steps) -> None:
+    """Keeps the lock after a refusal too, because the program can continue, for example to insert a missing row."""
+    try:
+        handle.run(steps)
+    except (RowMissing, StaleToken):
+        if fence.is_held():
+            handle.keep_lock(fence, resource)
+        raise
+    handle.keep_lock(fence, resource)
 
 
 def fenced_transaction(

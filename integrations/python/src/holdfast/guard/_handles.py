@@ -40,6 +40,8 @@ HAS_WRITTEN = Query(
     " AND relkind IN ('r', 'p', 'f'))"
 )
 
+_NO_SUCH_SAVEPOINT = "3B001"
+
 _blocks: dict[int, Worker] = {}  # the running fenced transactions, by the id of their connection
 
 
@@ -101,7 +103,13 @@ class Handle:
                 self.execute(Query("ROLLBACK TO SAVEPOINT holdfast"))
                 self.execute(Query("RELEASE SAVEPOINT holdfast"))
             raise
-        self.execute(Query("RELEASE SAVEPOINT holdfast"))
+        try:
+            self.execute(Query("RELEASE SAVEPOINT holdfast"))
+        except Exception as error:
+            if getattr(error, "pgcode", None) != _NO_SUCH_SAVEPOINT:
+                raise
+            self.database.rollback()
+            raise _ended_by_block() from error
 
     def can_commit(self) -> bool:
         return True
@@ -109,6 +117,15 @@ class Handle:
     def keep_lock(self, fence: Fence, resource: str) -> None:
         """Tells the hold of a write that is not committed yet."""
         note_write(fence, resource, self.database)
+
+
+def _ended_by_block() -> UsageError:
+    return UsageError(
+        "the block of fenced_transaction has committed or rolled back the transaction that it had joined. What it has"
+        " committed is stored, and its later statements are not. Commit after the block",
+        "",
+        True,
+    )
 
 
 class _Psycopg2(Handle):
@@ -175,12 +192,13 @@ class _Django(Handle):
         elif not any(isinstance(it, _OnCommit) and it.fence.lease is fence.lease for it in _hooks(database)):
             hook = _OnCommit(fence)
             database.on_commit(hook)
+            database.run_on_commit[-1][0].clear()  # the program can continue after the rollback of a savepoint
             is_callers = partial(_is_current_in_django, database)
             add_write(fence, FencedWrite(resource, lambda: hook in _hooks(database), hook, is_callers))
 
 
 def _hooks(database: Any) -> list[object]:
-    """Django takes a hook from this list after the commit, and after a rollback of the writes before it."""
+    """Django takes a hook from this list after the commit or the rollback."""
     return [it[1] for it in list(database.run_on_commit)]
 
 
@@ -216,8 +234,15 @@ class _SqlAlchemyConnection(Handle):
     def _committing(self) -> Any:
         return super()._committing() if hasattr(self.database, "commit") else self.database.begin()
 
-    def _savepoint(self) -> Any:
-        return self.database.begin_nested()
+    @contextmanager
+    def _savepoint(self) -> Iterator[None]:
+        with self.database.begin_nested():
+            try:
+                yield
+            except sys.modules["sqlalchemy"].exc.InvalidRequestError as error:
+                if self.database.in_transaction():
+                    raise
+                raise _ended_by_block() from error
 
     def keep_lock(self, fence: Fence, resource: str) -> None:
         if not fence.lease:

@@ -93,6 +93,9 @@ class Fence:
         # The child of a fork can work for its parent, and does not know whether that still holds the lock.
         self.lease = held._lease if isinstance(held, HeldState) and not held._lease.leases.route.is_inherited else None
 
+    def is_held(self) -> bool:
+        return self.lease is not None and self.lease.is_held()
+
     def check(self) -> None:
         if self.lease and not self.lease.is_held():
             error = HoldEnded(f"the write was refused, because {self.lease.error()}", "LOST")

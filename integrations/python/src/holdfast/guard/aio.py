@@ -50,8 +50,8 @@ async def fenced_update(
 ) -> None:
     """Like `holdfast.guard.fenced_update`."""
     fence, handle = Fence(held), _handle_of(database, accepts_pool=True)
-    await handle.run(Update(handle.dialect, fence, table, values or {}, where, add or {}, once, column).steps())
-    await handle.keep_lock(fence, table)
+    update = Update(handle.dialect, fence, table, values or {}, where, add or {}, once, column)
+    await _write(handle, fence, table, update.steps())
 
 
 async def present(
@@ -60,8 +60,18 @@ async def present(
     """Like `holdfast.guard.present`."""
     fence, handle = Fence(held), _handle_of(database)
     resources = fence.resources(handle.dialect, resource)
-    await handle.run(fence.present(handle.dialect, resources, once))
-    await handle.keep_lock(fence, resources[0])
+    await _write(handle, fence, resources[0], fence.present(handle.dialect, resources, once))
+
+
+async def _write(handle: _Handle, fence: Fence, resource: str, steps: Steps) -> None:
+    """Like `holdfast.guard._write`."""
+    try:
+        await handle.run(steps)
+    except (RowMissing, StaleToken):
+        if fence.is_held():
+            await handle.keep_lock(fence, resource)
+        raise
+    await handle.keep_lock(fence, resource)
 
 
 def fenced_transaction(

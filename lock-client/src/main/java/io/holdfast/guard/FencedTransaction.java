@@ -7,6 +7,8 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Runs work with a presented token: in a transaction of its own, or behind a savepoint of an open one. */
@@ -14,6 +16,9 @@ final class FencedTransaction {
     /** The transactions that this class has begun and not ended. */
     private static final Map<Connection, ReportingTransaction> BEGUN =
             Collections.synchronizedMap(new IdentityHashMap<>());
+
+    /** The places in the application that have got the warning of {@link #warnIfNothingCommits}. */
+    private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
     private final Connection connection;
     private final String resource;
@@ -41,6 +46,9 @@ final class FencedTransaction {
 
     private <T extends @Nullable Object, E extends Exception> T begin(PostgresFence.Call<T, E> work)
             throws SQLException, E {
+        // A Lock no longer has these if the work unlocks it.
+        long token = hold.token();
+        Optional<UncommittedWrites> writes = hold.uncommittedWrites();
         ReportingTransaction transaction = new ReportingTransaction();
         connection.setAutoCommit(false);
         BEGUN.put(connection, transaction);
@@ -48,11 +56,9 @@ final class FencedTransaction {
             PostgresFence.present(connection, resource, hold).orElseThrow();
             T result = work.call(connection);
             // This fails if the work has caught the error of a statement. Then a commit would silently roll back.
-            PostgresFence.present(connection, resource, hold.token(), WritesPerGrant.MANY)
+            PostgresFence.present(connection, resource, token, WritesPerGrant.MANY)
                     .orElseThrow();
-            if (hold.uncommittedWrites()
-                    .filter(UncommittedWrites::delaysRelease)
-                    .isEmpty()) {
+            if (writes.filter(UncommittedWrites::delaysRelease).isEmpty()) {
                 hold.check();
             }
             connection.commit();
@@ -74,6 +80,7 @@ final class FencedTransaction {
 
     private <T extends @Nullable Object, E extends Exception> T join(PostgresFence.Call<T, E> work)
             throws SQLException, E {
+        warnIfNothingCommits();
         // A savepoint hides earlier ones with the same name until it is released, so blocks can nest.
         execute("SAVEPOINT holdfast_fence");
         Runnable forget = () -> {};
@@ -92,6 +99,27 @@ final class FencedTransaction {
                 e.addSuppressed(alsoFailed);
             }
             throw e;
+        }
+    }
+
+    /** A pool can have switched auto-commit off. Then the application may not know that it has a transaction. */
+    private void warnIfNothingCommits() throws SQLException {
+        if (SqlDialect.hasBegun(connection) || SpringTransactions.current().isPresent()) {
+            return;
+        }
+        Set<String> guard = Set.of(FencedTransaction.class.getName(), PostgresFence.class.getName());
+        String caller = StackWalker.getInstance()
+                .walk(frames ->
+                        frames.filter(it -> !guard.contains(it.getClassName())).findFirst())
+                .map(Object::toString)
+                .orElse("");
+        if (WARNED.add(caller)) {
+            System.getLogger(PostgresFence.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "The fenced transaction at " + caller + " does not commit, because its connection has no"
+                                    + " auto-commit. Commit it yourself, or call setAutoCommit(true) first. If you"
+                                    + " commit it, PostgresFence.present does the same without this warning");
         }
     }
 

@@ -120,9 +120,7 @@ public final class FencedUpdate {
         requireParameters(parameters.length);
         hold.check();
         WriteResult result = new Execution(connection, hold, parameters).run();
-        if (result.isAccepted()) {
-            var unused = UncommittedWrites.record(hold, connection, table);
-        }
+        var unused = UncommittedWrites.record(hold, connection, table);
         return result;
     }
 

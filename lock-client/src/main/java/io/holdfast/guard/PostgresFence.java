@@ -208,8 +208,8 @@ public final class PostgresFence {
      * Presents the token of a lock, and runs statements under it. An exception undoes these statements and no others.
      *
      * <p>If the connection is in auto-commit mode, this begins a transaction, and commits it if the lock is still held
-     * after the work. Otherwise it joins the open transaction with a savepoint, and the application commits. Calls can
-     * nest.
+     * after the work. Otherwise it joins the open transaction with a savepoint, and the application commits. That
+     * includes a pool whose connections have no auto-commit. Calls can nest.
      *
      * @param <E> the application's own exception
      * @param connection to PostgreSQL
@@ -276,9 +276,7 @@ public final class PostgresFence {
             throws SQLException {
         hold.check();
         WriteResult result = present(connection, resource, hold.token(), writes);
-        if (result.isAccepted()) {
-            var unused = UncommittedWrites.record(hold, connection, resource);
-        }
+        var unused = UncommittedWrites.record(hold, connection, resource);
         return result;
     }
 

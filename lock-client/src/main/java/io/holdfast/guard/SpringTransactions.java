@@ -4,7 +4,9 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the Spring transaction of the current thread. Uses reflection, so that the guards need only the JDK. */
@@ -17,6 +19,7 @@ final class SpringTransactions {
     private final Method isSynchronizationActive;
     private final Method getSynchronizations;
     private final Method registerSynchronization;
+    private final Method getResourceMap;
 
     private SpringTransactions() throws ReflectiveOperationException {
         Class<?> manager = Class.forName(PACKAGE + "TransactionSynchronizationManager");
@@ -25,6 +28,7 @@ final class SpringTransactions {
         isSynchronizationActive = manager.getMethod("isSynchronizationActive");
         getSynchronizations = manager.getMethod("getSynchronizations");
         registerSynchronization = manager.getMethod("registerSynchronization", synchronization);
+        getResourceMap = manager.getMethod("getResourceMap");
     }
 
     private static Optional<SpringTransactions> load() {
@@ -38,6 +42,22 @@ final class SpringTransactions {
     /** {@return the same object for all calls in one transaction; empty outside of one} */
     static Optional<ReportingTransaction> current() {
         return SPRING.flatMap(SpringTransactions::findOrRegister);
+    }
+
+    /** {@return whether the transactions of the current thread have connections of more than one data source} */
+    static boolean usesSeveralDataSources() {
+        return SPRING.filter(it -> it.countDataSources() > 1).isPresent();
+    }
+
+    private long countDataSources() {
+        try {
+            Map<?, ?> resources = (Map<?, ?>) getResourceMap.invoke(null);
+            return resources.keySet().stream()
+                    .filter(DataSource.class::isInstance)
+                    .count();
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot read the transaction of Spring; roll it back", e);
+        }
     }
 
     private Optional<ReportingTransaction> findOrRegister() {
@@ -66,7 +86,7 @@ final class SpringTransactions {
         @Override
         public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
             return switch (method.getName()) {
-                case "afterCompletion" -> {
+                case "afterCommit", "afterCompletion" -> {
                     transaction.end();
                     yield null;
                 }

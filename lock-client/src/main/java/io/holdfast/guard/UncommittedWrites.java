@@ -28,7 +28,8 @@ public final class UncommittedWrites {
     public UncommittedWrites() {}
 
     /**
-     * Records an accepted write, if its connection is in a transaction.
+     * Records a write, if its connection is in a transaction. A refused write counts too, because the application can
+     * continue under the lock, for example to insert a missing row.
      *
      * @return removes the record, for a write that a rollback to a savepoint has undone
      */
@@ -37,9 +38,11 @@ public final class UncommittedWrites {
         if (writes.isEmpty()) {
             return () -> {};
         }
-        return OpenTransaction.of(connection)
-                .map(it -> writes.get().add(new Write(it, resource)))
-                .orElse(() -> {});
+        List<Runnable> removals = new ArrayList<>();
+        for (OpenTransaction it : OpenTransaction.of(connection)) {
+            removals.add(writes.get().add(new Write(it, resource)));
+        }
+        return () -> removals.forEach(Runnable::run);
     }
 
     private synchronized Runnable add(Write write) {

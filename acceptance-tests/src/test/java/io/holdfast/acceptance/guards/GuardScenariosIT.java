@@ -303,6 +303,22 @@ class GuardScenariosIT {
     }
 
     @ForEachGuard
+    void a_lock_also_lasts_until_the_commit_of_a_row_that_the_guard_has_not_found(Combination guard) {
+        String name = newName(guard);
+        // A client warns once, so this scenario needs a new process.
+        try (GuardDriver driver = new GuardDriver(guard.language(), servers)) {
+            Run creating = driver.start(guard, transaction(lock(name, ignoringErrors(claim(-1)), record(name)), PAUSE))
+                    .awaitPause();
+
+            assertThat(servers.isLocked(name)).isEqualTo(guard.keepsLock());
+            await(() -> driver.warnings.size() == (guard.keepsLock() ? 0 : 1));
+            creating.proceed().succeeds();
+            await(() -> !servers.isLocked(name));
+            assertThat(servers.ledger(guard.server(), name)).containsExactly(name);
+        }
+    }
+
+    @ForEachGuard
     void a_rollback_frees_a_lock_that_has_waited_for_the_commit(Combination guard) {
         String name = newName(guard);
         Object write = guard.isPostgres() ? fenced(name, record(name)) : add(newAccount(guard), 1);

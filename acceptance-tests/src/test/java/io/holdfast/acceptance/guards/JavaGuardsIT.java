@@ -24,6 +24,7 @@ import io.holdfast.guard.FencingHold;
 import io.holdfast.guard.PostgresFence;
 import io.holdfast.guard.WriteResult;
 import io.holdfast.jepsen.resource.TestDatabase;
+import io.holdfast.spring.FencedLock;
 import io.holdfast.spring.FencedLockRegistry;
 import io.holdfast.testing.InMemoryHoldfast;
 import jakarta.persistence.EntityManager;
@@ -65,6 +66,8 @@ import org.springframework.transaction.annotation.AnnotationTransactionAttribute
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** What only the Java guards have: Spring, JPA and the recipes of the manual. The cluster runs in virtual time. */
@@ -386,6 +389,83 @@ class JavaGuardsIT {
             }
             assertThat(warnings()).singleElement().asString().contains(NAME, "accounts", "is still open");
         }
+    }
+
+    @Test
+    void the_work_of_a_fenced_transaction_can_unlock_a_lock_of_the_registry() throws SQLException {
+        try (FencedLockRegistry registry = FencedLockRegistry.create(client, ofSeconds(10), RenewalTerms.PLAIN, "");
+                Connection connection = pool(Server.POSTGRESQL).getConnection()) {
+            FencedLock lock = registry.obtain(NAME);
+            lock.lock();
+            PostgresFence.runInTransaction(connection, NAME, lock, same -> {
+                try {
+                    ADD.execute(same, lock).orElseThrow();
+                } finally {
+                    lock.unlock();
+                }
+            });
+        }
+        assertThat(value(Server.POSTGRESQL, "balance")).isEqualTo(71);
+        assertThat(isLocked(NAME)).isFalse();
+    }
+
+    @Test
+    void a_listener_can_take_the_lock_again_after_the_commit() throws Exception {
+        TransactionStatus transaction = begin();
+        List<Boolean> lockedAfterCommit = new ArrayList<>();
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+                lockedAfterCommit.add(isLocked(NAME));
+            }
+        });
+        var unused = writeAndClose();
+
+        spring.commit(transaction);
+
+        assertThat(lockedAfterCommit).containsExactly(false);
+    }
+
+    @Test
+    void a_write_inside_the_transaction_of_another_manager_warns_only_if_it_belongs_to_the_outer_one()
+            throws Exception {
+        var unused = begin();
+        TransactionTemplate inner = new TransactionTemplate(new JdbcTransactionManager(pool(Server.MARIADB)));
+        FencedUpdate claim = FencedUpdate.of("accounts two_managers").where("id = 1");
+
+        for (Server server : List.of(Server.MARIADB, Server.POSTGRESQL)) {
+            assertThat(warnings()).isEmpty();
+            HeldLock lock = hold(NAME);
+            inner.executeWithoutResult(status -> {
+                jdbc(server).execute((Connection it) -> claim.execute(it, lock)).orElseThrow();
+                lock.close();
+                assertThat(isLocked(NAME)).isTrue();
+            });
+        }
+
+        assertThat(warnings()).singleElement().asString().contains("two_managers", "is still open");
+    }
+
+    @Test
+    void a_fenced_transaction_warns_once_if_only_the_lack_of_auto_commit_makes_it_join() throws SQLException {
+        java.util.logging.Logger logger = java.util.logging.Logger.getLogger(PostgresFence.class.getName());
+        List<String> messages = new ArrayList<>();
+        logger.setFilter(it -> !messages.add(it.getMessage()));
+        FencingHold token = FencingHold.unchecked(5);
+        try (Connection connection = pool(Server.POSTGRESQL).getConnection()) {
+            connection.setAutoCommit(false);
+            assertThat(Debits.readBalance(connection)).isEqualTo(70);
+            PostgresFence.runInTransaction(connection, NAME, token, it -> {});
+            assertThat(messages).isEmpty();
+
+            for (int i = 0; i < 2; i++) {
+                connection.rollback();
+                PostgresFence.runInTransaction(connection, NAME, token, it -> {});
+            }
+        } finally {
+            logger.setFilter(null);
+        }
+        assertThat(messages).singleElement().asString().contains("JavaGuardsIT", "does not commit");
     }
 
     @Test
