@@ -186,7 +186,14 @@ class Update:
 
     def _try_in_mysql(self) -> Generator[Query, Result, bool]:
         """Locks the row first. A subquery would take a shared lock, and two writers would deadlock."""
-        self._judge((yield self._read()))
+        try:
+            self._judge((yield self._read()))
+        except (RowMissing, StaleToken):
+            if self.fence.lease:
+                # PyMySQL notices the transaction only after a statement without rows, and mysqlclient after a row.
+                yield Query("DO 0")
+                yield Query("SELECT 1")
+            raise
         self.fence.check()
         if (yield from self._write()):
             return True
