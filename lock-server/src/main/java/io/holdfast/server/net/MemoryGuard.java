@@ -3,6 +3,7 @@ package io.holdfast.server.net;
 import io.netty.channel.Channel;
 import io.netty.util.internal.PlatformDependent;
 import java.lang.management.BufferPoolMXBean;
+import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
@@ -79,12 +80,38 @@ final class MemoryGuard {
         List<BufferPoolMXBean> direct = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
                 .filter(it -> it.getName().equals("direct"))
                 .toList();
+        List<GarbageCollectorMXBean> collectors = ManagementFactory.getGarbageCollectorMXBeans();
+        DoubleSupplier liveHeap = withoutNewGarbage(
+                () -> heap.stream().mapToDouble(MemoryGuard::usedShareOf).max().orElse(0),
+                () -> collectors.stream()
+                        .mapToLong(GarbageCollectorMXBean::getCollectionCount)
+                        .sum());
         return () -> Math.max(
-                heap.stream().mapToDouble(MemoryGuard::usedShareOf).max().orElse(0),
+                liveHeap.getAsDouble(),
                 (double) direct.stream()
                                 .mapToLong(BufferPoolMXBean::getMemoryUsed)
                                 .sum()
                         / PlatformDependent.maxDirectMemory());
+    }
+
+    /**
+     * {@return what counts only the objects that have survived a collection} G1 allocates large arrays, such as large
+     * answers, among the old objects, and frees them with the next collection. Not thread safe.
+     */
+    static DoubleSupplier withoutNewGarbage(DoubleSupplier usedShare, LongSupplier collections) {
+        return new DoubleSupplier() {
+            private long seenCollections = -1;
+            private double survivedShare;
+
+            @Override
+            public double getAsDouble() {
+                long count = collections.getAsLong();
+                double used = usedShare.getAsDouble();
+                survivedShare = count == seenCollections ? Math.min(survivedShare, used) : used;
+                seenCollections = count;
+                return survivedShare;
+            }
+        };
     }
 
     /** Other collectors than G1 let garbage fill the pool, so only what a collection has left can count. */

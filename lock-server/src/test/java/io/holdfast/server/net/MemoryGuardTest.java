@@ -6,6 +6,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.DoubleSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Whatever fills the memory, the node closes the connections that have sent most before it runs out (invariant I8). */
@@ -71,5 +72,19 @@ class MemoryGuardTest {
                 .filter(it -> !it.getValue().isOpen())
                 .map(Map.Entry::getKey)
                 .toList();
+    }
+
+    @Test
+    void large_arrays_count_only_after_they_have_survived_a_collection() {
+        double[] share = {0.4};
+        long[] collections = {1};
+        DoubleSupplier live = MemoryGuard.withoutNewGarbage(() -> share[0], () -> collections[0]);
+        assertThat(live.getAsDouble()).isEqualTo(0.4);
+
+        share[0] = 0.9;
+        assertThat(live.getAsDouble()).isEqualTo(0.4);
+
+        collections[0]++;
+        assertThat(live.getAsDouble()).isEqualTo(0.9);
     }
 }
