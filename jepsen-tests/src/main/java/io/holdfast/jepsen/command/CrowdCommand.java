@@ -5,12 +5,12 @@ import static io.holdfast.jepsen.command.NeighbourTables.seconds;
 import io.holdfast.cli.output.ExitCode;
 import io.holdfast.cli.output.Printer;
 import io.holdfast.jepsen.neighbour.ClientPort;
-import io.holdfast.jepsen.neighbour.Crowd;
-import io.holdfast.jepsen.neighbour.Crowd.Restart;
 import io.holdfast.jepsen.neighbour.CrowdFigures;
 import io.holdfast.jepsen.neighbour.CrowdFigures.Connection;
 import io.holdfast.jepsen.neighbour.CrowdFigures.Loss;
 import io.holdfast.jepsen.neighbour.NeighbourRound;
+import io.holdfast.jepsen.neighbour.ReconnectingCrowd;
+import io.holdfast.jepsen.neighbour.ReconnectingCrowd.Restart;
 import io.holdfast.jepsen.process.RealCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -78,7 +78,7 @@ final class CrowdCommand implements Callable<ExitCode> {
         checkOptions();
         Path folder = out.resolve("crowd-" + System.currentTimeMillis()).toAbsolutePath();
         try (RealCluster cluster = NeighbourRound.startCluster(folder, checkout.java(), true, "");
-                Crowd crowd = new Crowd(cluster, Duration.ofSeconds(ttlSeconds))) {
+                ReconnectingCrowd crowd = new ReconnectingCrowd(cluster, Duration.ofSeconds(ttlSeconds))) {
             try {
                 long began = System.nanoTime();
                 crowd.connect(connections, holders);

@@ -145,7 +145,9 @@ final class NeighboursCommand implements Callable<ExitCode> {
                     Noise noise = plan.get(results.size());
                     NeighbourRound next = new NeighbourRound(cluster, noise, Duration.ofSeconds(ttlSeconds), random);
                     next.run(round);
-                    next.measureLiveHeap();
+                    if (hasFullStore) {
+                        next.measureLiveHeap(); // its pauses can cause an election, which would hide other figures
+                    }
                     result = next.finish();
                     results.add(result);
                     NeighbourTables.printRound(result, Duration.ofNanos(System.nanoTime() - began));

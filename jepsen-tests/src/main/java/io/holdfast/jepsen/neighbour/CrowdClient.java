@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client of a {@link Crowd}, with one connection. A holder renews a lock three times in each TTL, and any other
- * client only pings. It repeats a refused request on the same connection. If the connection is closed or gives no
- * answer, it connects to another node, with an exponential backoff and jitter.
+ * One client of a {@link ReconnectingCrowd}, with one connection. A holder renews a lock three times in each TTL, and
+ * any other client only pings. It repeats a refused request on the same connection. If the connection is closed or
+ * gives no answer, it connects to another node, with an exponential backoff and jitter.
  */
 final class CrowdClient {
     /** The session timeout of a client that holds no lock, and its time limit for a handshake or an answer. */
@@ -26,7 +26,7 @@ final class CrowdClient {
     private static final long MAX_BACKOFF_MILLIS = 1_000;
     private static final Duration LEADER_CHECK_INTERVAL = Duration.ofSeconds(1);
 
-    private final Crowd crowd;
+    private final ReconnectingCrowd crowd;
     private final ClientPort port;
     private final boolean isHolder;
     private final Duration ttl;
@@ -55,7 +55,7 @@ final class CrowdClient {
     private long reconnectedAfterNanos;
 
     /** Starts the client. A holder has a platform thread, so that the handshakes of other clients delay it less. */
-    CrowdClient(Crowd crowd, ClientPort port, NodeProcess node, boolean isHolder, int number) {
+    CrowdClient(ReconnectingCrowd crowd, ClientPort port, NodeProcess node, boolean isHolder, int number) {
         this.crowd = crowd;
         this.port = port;
         this.node = node;

@@ -40,7 +40,7 @@ public final class NeighbourRound {
     private final QuietClients quiet;
     private final List<ReadinessWatch> readiness = new ArrayList<>();
     private final List<HeapLog> heaps;
-    private final Map<NodeProcess, NodeCounters> earlierCounters = new LinkedHashMap<>();
+    private final Map<NodeProcess, OverloadCounters> earlierCounters = new LinkedHashMap<>();
     private final Map<QuietRole, Duration> pauses = new LinkedHashMap<>();
     private final Neighbour neighbour;
 
@@ -101,7 +101,7 @@ public final class NeighbourRound {
         earlierCrashes = crashes();
         String name = "noisy-" + Integer.toHexString(random.nextInt());
         WireCredentials credentials = TestPrincipals.forApplication(cluster, name);
-        cluster.nodes().forEach(node -> earlierCounters.put(node, NodeCounters.of(node)));
+        cluster.nodes().forEach(node -> earlierCounters.put(node, OverloadCounters.of(node)));
         quiet = new QuietClients(cluster, ttl, random);
         for (NodeProcess node : quiet.nodes()) {
             List<QuietClient> holders =
@@ -161,7 +161,7 @@ public final class NeighbourRound {
         violations.addAll(quiet.stop());
         long countedRenewals = 0;
         for (var earlier : earlierCounters.entrySet()) {
-            NodeCounters counters = NodeCounters.of(earlier.getKey());
+            OverloadCounters counters = OverloadCounters.of(earlier.getKey());
             violations.addAll(counters.violationsSince(earlier.getValue()));
             countedRenewals += counters.renewalsSince(earlier.getValue());
         }

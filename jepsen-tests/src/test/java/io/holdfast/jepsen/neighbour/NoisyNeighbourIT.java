@@ -67,7 +67,7 @@ class NoisyNeighbourIT {
         }
         assertThat(result.violations()).as("%s, in %s", noise, cluster.folder()).isEmpty();
         assertThat(result.effect()).as("%s", noise).isNotEmpty();
-        assertThat(result.countedRenewals()).as(NodeCounters.RENEWALS).isPositive();
+        assertThat(result.countedRenewals()).as(OverloadCounters.RENEWALS).isPositive();
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.holdfast.server.api;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.holdfast.core.LockTable;
 import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.net.ClientRegistry;
@@ -38,7 +37,7 @@ public final class ApiServices {
             ClientRegistry clients,
             Runnable onTooLarge) {
         CommandMapper commands = new CommandMapper(
-                () -> store.readStale(LockTable::clockNanos).value(),
+                () -> store.featureLevel().leaseTimeNanos(),
                 () -> store.featureLevel().value());
         ResponseMapper responses = new ResponseMapper(identity.nodeId(), cluster::clusterId);
         sessions = new SessionEndpoint(store, router, commands, responses, config);

@@ -113,7 +113,10 @@ public final class GrpcDoor {
 
     private final HealthStatusManager health = new HealthStatusManager();
     private final EventLoopGroup acceptThread = new NioEventLoopGroup(1, new DefaultThreadFactory("holdfast-accept"));
-    private final EventLoopGroup ioThreads = new NioEventLoopGroup(0, new DefaultThreadFactory("holdfast-io"));
+
+    /** With more threads than processors, busy clients would take processor time from Raft and the other ports. */
+    private final EventLoopGroup ioThreads = new NioEventLoopGroup(
+            Math.max(2, Runtime.getRuntime().availableProcessors()), new DefaultThreadFactory("holdfast-io"));
 
     /** All ports use the connections to the leader, so busy clients of this port must not delay these. */
     private final EventLoopGroup forwardThreads =

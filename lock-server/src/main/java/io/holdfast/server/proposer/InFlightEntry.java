@@ -13,7 +13,7 @@ final class InFlightEntry {
     final @Nullable Entry entry;
 
     /** Whether its callers have been told that the outcome is unknown. */
-    boolean isOverdue;
+    volatile boolean isOverdue;
 
     /** The lease time that the reads of a barrier see. */
     long readNanos;

@@ -74,13 +74,14 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     /** When this node began to apply the last entry. Only the thread that applies entries uses it. */
     private OptionalLong applyStartNanos = OptionalLong.empty();
 
-    // Guards the fields below. Not held while the log is called or answers are delivered.
+    // Guards the fields below. The volatile ones decide a refusal, which needs no lock, because all threads ask.
+    // Not held while the log is called or answers are delivered.
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition entryEnded = lock.newCondition();
     private final Inbox inbox;
     private final BatchDelay delay = new BatchDelay();
-    private @Nullable LeaseClock clock; // not null exactly while this node leads
-    private @Nullable InFlightEntry inFlight;
+    private volatile @Nullable LeaseClock clock; // not null exactly while this node leads
+    private volatile @Nullable InFlightEntry inFlight;
     private OptionalLong nextDeadlineNanos = OptionalLong.empty();
     private long lastProposalId;
 
@@ -91,8 +92,8 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private boolean wasLastEntrySmall;
     // True until the log has returned from its call. An entry that overtook this one could have an earlier lease time.
     private boolean isAppending;
-    private boolean isDraining;
-    private boolean isStopping;
+    private volatile boolean isDraining;
+    private volatile boolean isStopping;
 
     /** The feature level of the cluster, what commands need, and the log position where this node saw the level. */
     private record Level(int value, CommandLevels needed, long appliedIndex, long leaseTimeNanos) {}
@@ -209,10 +210,14 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     }
 
     private void enqueue(PendingOperation pending) {
+        NoAnswerException refusal = refusal();
+        if (refusal != null) {
+            pending.fail(refusal);
+            return;
+        }
         Reservation memory = pending.classification().memory();
         memory.retain();
         var unused = pending.answer().whenComplete((answer, failure) -> memory.release());
-        NoAnswerException refusal;
         InFlightEntry entry = null;
         lock.lock();
         try {
@@ -263,7 +268,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         }
     }
 
-    /** {@return why nothing is accepted now; null if something is. Called with the lock held} */
+    /** {@return why nothing is accepted now; null if something is} */
     private @Nullable NoAnswerException refusal() {
         if (isStopping || isDraining) {
             return new NoAnswerException(Why.STOPPING, "this node is stopping");
@@ -271,7 +276,12 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         if (clock == null) {
             return new NoAnswerException(Why.NOT_LEADER, "this node is not the leader");
         }
-        return inFlight != null && inFlight.isOverdue ? new NoAnswerException(Why.NOT_LEADER, NO_MAJORITY) : null;
+        return isOverdue() ? new NoAnswerException(Why.NOT_LEADER, NO_MAJORITY) : null;
+    }
+
+    private boolean isOverdue() {
+        InFlightEntry entry = inFlight;
+        return entry != null && entry.isOverdue;
     }
 
     private void run() {
@@ -686,12 +696,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     /** {@return whether this node leads and accepts commands} */
     public boolean isLeading() {
-        lock.lock();
-        try {
-            return refusal() == null;
-        } finally {
-            lock.unlock();
-        }
+        return !isStopping && !isDraining && clock != null && !isOverdue();
     }
 
     /**

@@ -21,18 +21,18 @@ import java.util.regex.Pattern;
  * @param renewals the renewals that it has put into log entries as the leader
  * @param memoryGuardActions how often it has logged that it closes connections to save its memory
  */
-record NodeCounters(String node, OptionalLong renewals, long memoryGuardActions) {
+record OverloadCounters(String node, OptionalLong renewals, long memoryGuardActions) {
     static final String RENEWALS = "holdfast_renewals_total";
     static final String MEMORY_GUARD_LINE = "The memory of this node is";
 
     private static final int TIMEOUT_MILLIS = 10_000;
 
-    static NodeCounters of(NodeProcess node) {
+    static OverloadCounters of(NodeProcess node) {
         return parse(node.id(), metricsOf(node), node.logTail(Integer.MAX_VALUE));
     }
 
-    static NodeCounters parse(String node, String metrics, String log) {
-        return new NodeCounters(
+    static OverloadCounters parse(String node, String metrics, String log) {
+        return new OverloadCounters(
                 node,
                 counter(metrics, RENEWALS),
                 log.lines().filter(line -> line.contains(MEMORY_GUARD_LINE)).count());
@@ -61,12 +61,12 @@ record NodeCounters(String node, OptionalLong renewals, long memoryGuardActions)
     }
 
     /** {@return the renewals that the node has counted since an earlier time} */
-    long renewalsSince(NodeCounters earlier) {
+    long renewalsSince(OverloadCounters earlier) {
         return growth(earlier.renewals, renewals);
     }
 
     /** {@return the rules that the node has broken since an earlier time} */
-    List<String> violationsSince(NodeCounters earlier) {
+    List<String> violationsSince(OverloadCounters earlier) {
         return memoryGuardActions > earlier.memoryGuardActions
                 ? List.of(node + " closed connections because its memory was nearly full")
                 : List.of();

@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  * Thousands of clients with one connection each, at all ports, which reconnect when their node restarts. One thread
  * calls the public methods, and the clients call the others.
  */
-public final class Crowd implements AutoCloseable {
+public final class ReconnectingCrowd implements AutoCloseable {
     /** So many clients connect at a time before the first restart. */
     private static final int START_WINDOW = 50;
 
@@ -52,7 +52,7 @@ public final class Crowd implements AutoCloseable {
      * @param cluster a secure cluster of {@link NeighbourRound#startCluster}
      * @param ttl of the holders: whole seconds, from 4 to 40
      */
-    public Crowd(RealCluster cluster, Duration ttl) {
+    public ReconnectingCrowd(RealCluster cluster, Duration ttl) {
         this.cluster = cluster;
         this.ttl = ttl;
         credentials = TestPrincipals.forApplication(cluster, "crowd");
@@ -93,8 +93,8 @@ public final class Crowd implements AutoCloseable {
      * @param isKill whether the node gets SIGKILL; with SIGTERM, a leader first hands over
      */
     public Restart restart(NodeProcess node, boolean isKill) {
-        Map<NodeProcess, NodeCounters> counters = new HashMap<>();
-        nodes().forEach(each -> counters.put(each, NodeCounters.of(each)));
+        Map<NodeProcess, OverloadCounters> counters = new HashMap<>();
+        nodes().forEach(each -> counters.put(each, OverloadCounters.of(each)));
         Map<ClientPort, CrowdFigures> seen = newFigures();
         figures = seen;
         long began = System.nanoTime();
@@ -112,7 +112,7 @@ public final class Crowd implements AutoCloseable {
             if (!each.isAlive()) {
                 violations.add(each.id() + " ended by itself: " + each.logTail(1));
             }
-            violations.addAll(NodeCounters.of(each).violationsSince(Objects.requireNonNull(counters.get(each))));
+            violations.addAll(OverloadCounters.of(each).violationsSince(Objects.requireNonNull(counters.get(each))));
         }
         seen.values().stream()
                 .flatMap(port -> port.losses().stream())

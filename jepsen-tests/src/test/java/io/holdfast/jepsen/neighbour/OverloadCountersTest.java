@@ -8,17 +8,17 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a round notices what a node reports about its overload protection. */
-class NodeCountersTest {
+class OverloadCountersTest {
     private static final String GUARD = "WARN  MemoryGuard: The memory of this node is 81 % full: it closes\n";
 
-    private static NodeCounters counters(String renewals, String log) {
-        return NodeCounters.parse(
+    private static OverloadCounters counters(String renewals, String log) {
+        return OverloadCounters.parse(
                 "n1", "# TYPE holdfast_renewals_total counter\nholdfast_renewals_total " + renewals + "\n", log);
     }
 
     @Test
     void only_what_happens_during_the_round_breaks_it() {
-        NodeCounters before = counters("10.0", GUARD);
+        OverloadCounters before = counters("10.0", GUARD);
 
         assertThat(counters("1.2E3", GUARD).violationsSince(before)).isEmpty();
         assertThat(counters("1.2E3", GUARD).renewalsSince(before)).isEqualTo(1_190);
@@ -28,7 +28,7 @@ class NodeCountersTest {
 
     @Test
     void a_node_without_the_metrics_has_counted_no_renewal() {
-        NodeCounters released = NodeCounters.parse("n1", "holdfast_entries_total 7.0\n", "");
+        OverloadCounters released = OverloadCounters.parse("n1", "holdfast_entries_total 7.0\n", "");
 
         assertThat(released.violationsSince(released)).isEmpty();
         assertThat(released.renewalsSince(released)).isZero();
@@ -38,6 +38,6 @@ class NodeCountersTest {
     @Test
     void the_node_still_has_the_log_line_of_its_memory_guard() throws IOException {
         assertThat(Files.readString(Path.of("../docs/operators/log-lines.md")))
-                .contains(NodeCounters.MEMORY_GUARD_LINE);
+                .contains(OverloadCounters.MEMORY_GUARD_LINE);
     }
 }
