@@ -214,6 +214,7 @@ export class Lease {
     if (!wasHeld) throw this.ended.signal.reason;
     // After the deadline, the lease can have expired while its release waited behind many others.
     if (!wasKnown && this.remainingMs > 0) throw this.#error("another client has ended it");
+    if (!wasKnown) warn(`${this.request.title} had ended when its release arrived: it has expired or was revoked`);
   }
 
   /** A running block can still rely on the lock, so only its end releases it. */

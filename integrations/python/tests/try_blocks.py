@@ -22,6 +22,7 @@ log, todo, stats, metrics = logging.getLogger("blocks"), [1], {"n": 0}, types.Si
 count, session, state = 0, contextlib.AsyncExitStack, types.SimpleNamespace(log=log)
 async def other(*_, **__): pass
 async def work(*_): write()
+def abort(status): raise KeyError(status)
 def is_ours(lock): return lock is not None
 def token_of(lock): return lock.token if lock else None
 async def run_if(name, lock):
@@ -131,9 +132,12 @@ GET_NONE_AND_A_WARNING = [
     "with contextlib.nullcontext():\n if held: await work()",
     "if held: await held.lost.wait()\nawait asyncio.sleep(0)",
     "await other()\nawait run_if('a', held)",
+    "if not held: abort(409)\nawait work()",
+    "state.is_leader = bool(held)\nawait other()",
 ]
 # These cannot be told from the blocks above.
 WORK_WITH_A_WARNING = [
+    "state.leads = held is not None\nstate.leads = True\nif state.leads: await work()",
     "if held and todo: await other()\nawait work()",
     "if held and await other(): return\nawait work()",
     "if held and held.lost.is_set(): return await other()\nawait work()",
@@ -144,6 +148,9 @@ WORK_WITH_A_WARNING = [
     "if held and not todo: await work(held.token)\nelse: await work()",
 ]
 GET_NOT_ACQUIRED = [
+    "await work()\nheld.check()\nawait other()",
+    "await work()\nawait other(held.token)",
+    "if held: log.info('ours')\nawait work()\nheld.check()\nawait other()",
     "await save('a', held)",
     "await save('a', lock=held)",
     "await save_unless_none(held)",
@@ -152,7 +159,6 @@ GET_NOT_ACQUIRED = [
     "log.info('%s', held.token if held else None)\nawait metrics.rollup()",
     "if held: held.on_lost(print)\nawait work()",
     "assert held\nawait work()",
-    "state.leads = held is not None\nstate.leads = True\nif state.leads: await work()",
     f"{USUAL[:-9]}:\n pass",
     "await work(held)",
     "await work(held.token)",
@@ -201,12 +207,15 @@ PLAIN = [
 NOT_PLAIN = [
     "await save('a', held)",
     "await run_if('a', held)",
-    "log.info('trying')\nif held: await work()",
     "if held: await other()\nawait work()",
+    "async with is_leader() as leads:\n if leads: await work()",
+]
+# These would get None without the handler, which can be meant for another lock.
+NOT_PLAIN_WITH_A_WARNING = [
+    "log.info('trying')\nif held: await work()",
     "if held: await work()\nlog.info('done')",
     "if held and todo: await work()",
     "try:\n if held: await work()\nfinally: pass",
-    "async with is_leader() as leads:\n if leads: await work()",
 ]
 CATCHING = [
     "try: await run()\nexcept NotAcquired: return 'busy'",
@@ -287,9 +296,10 @@ class TryBlocks(unittest.IsolatedAsyncioTestCase):
                 self.assertEqual(await self.outcome(block), (False, True, block in WORK_WITH_A_WARNING))
 
     async def test_a_program_that_catches_the_refusal_gets_none_only_for_a_plain_test(self):
-        for caller, block in itertools.product(CATCHING, PLAIN + NOT_PLAIN):
+        for caller, block in itertools.product(CATCHING, PLAIN + NOT_PLAIN + NOT_PLAIN_WITH_A_WARNING):
             with self.subTest(block, caller=caller):
-                self.assertEqual(await self.outcome(block, caller), (block in NOT_PLAIN, False, False))
+                expected = block not in PLAIN, block in NOT_PLAIN_WITH_A_WARNING, False
+                self.assertEqual(await self.outcome(block, caller), expected)
 
     async def test_a_handler_for_other_code_does_not_count(self):
         caller = "try: await other()\nexcept NotAcquired: pass\ntry: await run()\nexcept KeyError: raise NotAcquired"

@@ -187,6 +187,8 @@ class Lease:
             # After the deadline, the lease can have expired while its release waited behind many others.
             if not was_known and now() < self.deadline:
                 raise LockLost(f"{self.request.title} is no longer held: another client has ended it", "LOST")
+            if not was_known:
+                log.warning("%s had ended when its release arrived: it has expired or was revoked", self.request.title)
 
         return finish
 

@@ -305,7 +305,11 @@ class Nodes:
             connection.connect()
         except BaseException as e:
             is_waiting = isinstance(e, socket.timeout) and isinstance(connection.sock, ssl.SSLSocket)
-            if is_waiting and isinstance(connection, _TlsConnection) and now() - connection.created < timing.MAX_HANDSHAKE:
+            if (
+                is_waiting
+                and isinstance(connection, _TlsConnection)
+                and now() - connection.created < timing.MAX_HANDSHAKE
+            ):
                 opening.append(connection)
             else:
                 connection.close()

@@ -63,7 +63,14 @@ class _Verdict(NamedTuple):
 def accepts_none(frame: FrameType) -> bool:
     """Takes the frame that calls `__aenter__`, and warns if its block has work that does not depend on the lock."""
     if _expects_not_acquired(frame):
-        return _judge_block(frame.f_code, frame.f_lasti, frozenset(), _LOCK, ()).is_plain
+        verdict = _judge_block(frame.f_code, frame.f_lasti, frozenset(), _LOCK, ())
+        if verdict.gets_none and not verdict.shares_work and not verdict.is_plain:
+            _warn(
+                frame,
+                "the calling code catches NotAcquired, so this block of try_lock ends with it instead of getting None;"
+                " to get None, begin the block with `if held:` and put everything else into its branches",
+            )
+        return verdict.is_plain
     values, shares_work = _LOCK, False
     while True:
         caller, frame = frame, outside_contextlib(frame)
@@ -78,19 +85,20 @@ def accepts_none(frame: FrameType) -> bool:
             break
         frame, values = frame.f_back, verdict.handed_over
     if shares_work or not verdict.gets_none:
-        warnings.warn_explicit(
+        _warn(
+            frame,
             "a part of the block of try_lock also runs without the lock; if it needs the lock, put it under `if held:`,"
             " and otherwise move it out of the block"
             if verdict.gets_none
             else "the block of try_lock would work without the lock, so it ends with NotAcquired if another client"
             " holds it; put its work under `if held:`, or use `locks.lock(name, wait=0)`",
-            RuntimeWarning,
-            frame.f_code.co_filename,
-            frame.f_lineno,
-            frame.f_globals.get("__name__", ""),
-            frame.f_globals.setdefault("__warningregistry__", {}),
         )
     return verdict.gets_none
+
+
+def _warn(frame: FrameType, message: str) -> None:
+    module, registry = frame.f_globals.get("__name__", ""), frame.f_globals.setdefault("__warningregistry__", {})
+    warnings.warn_explicit(message, RuntimeWarning, frame.f_code.co_filename, frame.f_lineno, module, registry)
 
 
 def outside_contextlib(frame: FrameType) -> FrameType:
@@ -145,8 +153,10 @@ def _judge_block(code: CodeType, offset: int, stacks: frozenset[str], values: _V
             return verdict._replace(handed_over=handed_over)
         verdict = verdict._replace(shares_work=True)  # the caller works at the yield
     only_stores = steps[start].name != "POP_TOP" and all(steps[i].name.startswith(_MOVES) for i in without.visited)
+    # A failure at `held.token` also skips later work, but the block does not expect None then.
+    acts_on_test = (holding.calls != without.calls or without.stores_test) and not without.fails_at_none
     return verdict._replace(
-        gets_none=bool(holding.calls - without.calls) if verdict.shares_work else without.has_tested or only_stores,
+        gets_none=acts_on_test if verdict.shares_work else without.has_tested or only_stores,
         is_plain=not verdict.shares_work and _is_plain(steps, start, without, holding),
     )
 
@@ -211,7 +221,7 @@ class _Path:
         self.receivers: set[str] = set()
         self.yields: set[tuple[int, Any]] = set()
         self._results: set[Any] = set()
-        self.has_tested = self.is_refused = False
+        self.has_tested = self.stores_test = self.fails_at_none = self.is_refused = False
         todo, seen = [start], set()
         while todo and not self.is_refused:
             state = todo.pop()
@@ -304,7 +314,10 @@ class _Path:
             self.yields.add((step.line, top))
         if name == "RETURN_VALUE":
             self._results.add(top)
-        if name in LEAVES or (name == "LOAD_ATTR" and top == _LOCK[0]):
+        is_attribute_of_none = name == "LOAD_ATTR" and top == _LOCK[0]
+        self.fails_at_none |= is_attribute_of_none
+        self.stores_test |= name == "STORE_ATTR" and below in _TEST
+        if name in LEAVES or is_attribute_of_none:
             return []
         if step.target is not None:
             return self._jump(state, step, step.target)
