@@ -133,6 +133,7 @@ GET_NONE_AND_A_WARNING = [
     "if held: await held.lost.wait()\nawait asyncio.sleep(0)",
     "await other()\nawait run_if('a', held)",
     "if not held: abort(409)\nawait work()",
+    "if not held: abort(409)\nawait other()\nawait work(held.token)",
     "state.is_leader = bool(held)\nawait other()",
 ]
 # These cannot be told from the blocks above.

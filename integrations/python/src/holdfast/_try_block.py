@@ -154,7 +154,8 @@ def _judge_block(code: CodeType, offset: int, stacks: frozenset[str], values: _V
         verdict = verdict._replace(shares_work=True)  # the caller works at the yield
     only_stores = steps[start].name != "POP_TOP" and all(steps[i].name.startswith(_MOVES) for i in without.visited)
     # A failure at `held.token` also skips later work, but the block does not expect None then.
-    acts_on_test = (holding.calls != without.calls or without.stores_test) and not without.fails_at_none
+    guards_work = (bool(holding.calls - without.calls) or without.stores_test) and not without.fails_at_none
+    acts_on_test = guards_work or bool(without.calls - holding.calls)  # a call such as `abort(409)` need not return
     return verdict._replace(
         gets_none=acts_on_test if verdict.shares_work else without.has_tested or only_stores,
         is_plain=not verdict.shares_work and _is_plain(steps, start, without, holding),
