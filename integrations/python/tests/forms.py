@@ -360,13 +360,10 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             (USUAL, "return await work(held)"),
             (USUAL, "await work()\nif held:\n pass\nreturn True"),
             (USUAL, "sorted([])\nif not held:\n return False\nreturn True"),
-            (USUAL, "if held:\n with contextlib.suppress():\n  pass\nreturn await work()"),
-            (USUAL, "if not held:\n with contextlib.suppress():\n  pass\nreturn await work()"),
             (USUAL, "token = held.token if held else None\nreturn await work(token)"),
             (USUAL, "logging.debug(sorted([]))\nreturn held is not None"),
             (USUAL, "try:\n if not held:\n  raise KeyError\nexcept KeyError:\n pass\nreturn await work()"),
             (USUAL, "if not held:\n try:\n  raise KeyError\n except KeyError:\n  pass\nreturn await work()"),
-            (USUAL, "if not held:\n with contextlib.suppress(KeyError):\n  raise KeyError\nreturn await work()"),
             (USUAL, "try:\n if not held:\n  return False\n return True\nfinally:\n await work()"),
             (USUAL, "if not held:\n print()\nid(logging.info)\nreturn True"),
             (USUAL, "if not held:\n pass\nsys.stderr.write('')\nreturn True"),
@@ -379,11 +376,21 @@ class Tasks(WithCluster, unittest.IsolatedAsyncioTestCase):
             (USUAL, "assert held is not None\nreturn True"),
             (STACK, f"{ENTER}\nreturn True"),
             ("async with wrapper() as held:", "return await work()"),
-            ("async with working_wrapper() as held:", "return held is not None"),
             ("if True:", f"{USUAL}\n await work()\nreturn True if held else 'worked'"),
             ("if True:", f"{USUAL}\n if held:\n  pass\n{USUAL}\n return True"),
         ):
             self.assertEqual(await self.outcomes(block, start), [(True, True), (NotAcquired, True)], block)
+
+    async def test_a_block_of_try_lock_that_acts_on_its_test_and_has_further_work_warns_and_runs(self):
+        for start, block in (
+            (USUAL, "if held:\n with contextlib.suppress():\n  pass\nreturn await work()"),
+            (USUAL, "if not held:\n with contextlib.suppress():\n  pass\nreturn await work()"),
+            (USUAL, "if not held:\n with contextlib.suppress(KeyError):\n  raise KeyError\nreturn await work()"),
+            ("async with working_wrapper() as held:", "return held is not None"),
+        ):
+            (first, is_warned), (second, _) = await self.outcomes(block, start)
+            self.assertEqual((first, is_warned), (True, True), block)
+            self.assertIsInstance(second, bool, block)
 
     async def test_a_block_of_try_lock_can_end_the_program(self):
         with self.other.lock(self.name, ttl=TTL), self.assertRaises(SystemExit):

@@ -152,7 +152,11 @@ def _judge_block(code: CodeType, offset: int, stacks: frozenset[str], values: _V
         if handed_over := next((it for it in (_LOCK, _TEST) if yielded == [{it[0]}, {it[1]}]), None):
             return verdict._replace(handed_over=handed_over)
         verdict = verdict._replace(shares_work=True)  # the caller works at the yield
-    only_stores = steps[start].name != "POP_TOP" and all(steps[i].name.startswith(_MOVES) for i in without.visited)
+    visited = [steps[i] for i in without.visited]
+    is_used = any(
+        it.name == "STORE_ATTR" if steps[start].name not in _STORES else _loads(it, steps[start]) for it in visited
+    )
+    only_stores = is_used and steps[start].name != "POP_TOP" and all(it.name.startswith(_MOVES) for it in visited)
     # A failure at `held.token` also skips later work, but the block does not expect None then.
     guards_work = (bool(holding.calls - without.calls) or without.stores_test) and not without.fails_at_none
     acts_on_test = guards_work or bool(without.calls - holding.calls)  # a call such as `abort(409)` need not return
@@ -160,6 +164,10 @@ def _judge_block(code: CodeType, offset: int, stacks: frozenset[str], values: _V
         gets_none=acts_on_test if verdict.shares_work else without.has_tested or only_stores,
         is_plain=not verdict.shares_work and _is_plain(steps, start, without, holding),
     )
+
+
+def _loads(step: Step, store: Step) -> bool:
+    return step.name.startswith(_LOADS) and step.value == store.value
 
 
 def _is_plain(steps: list[Step], start: int, without: _Path, holding: _Path) -> bool:
