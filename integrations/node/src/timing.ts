@@ -1,7 +1,7 @@
 // The time limits of requests and leases, in ms. `_timing.py` of the client for Python has the same rules.
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
-export const MAX_HANDSHAKE_MS = 60_000; // a TLS handshake can wait at a node behind those of many other clients
+export const MAX_HANDSHAKE_MS = 5_000; // a TLS handshake can wait at a busy node, but its other end can also be dead
 export const MAX_LOCAL_PAUSE_MS = 60_000; // in a queue of this process, because a timer cannot wait for ever
 export const MAX_ATTEMPT_MS = 3000; // for one node, so that a frozen one leaves time for the others
 export const FIRST_RETRY_PAUSE_MS = 10; // doubles after each node that fails

@@ -7,7 +7,7 @@ import sys
 import time
 
 DEFAULT_TIMEOUT = 10
-MAX_HANDSHAKE = 60  # for a TLS handshake, which can wait at a node behind those of many other clients
+MAX_HANDSHAKE = 5  # a TLS handshake can wait at a busy node, but its other end can also be dead
 MAX_LOCAL_PAUSE = 60  # in a queue of this process, because a timer cannot wait for ever
 MAX_ATTEMPT = 3  # for one node, so that a frozen one leaves time for the others
 MIN_ATTEMPT = 0.5  # so that a busy node can answer, however short the TTL is

@@ -63,10 +63,10 @@ public final class Channels implements Endpoints {
     private static final long MIN_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * A connection that is still being opened is not replaced before this time. When many clients connect, its TLS
-     * handshake waits in a queue at the node, and a new connection would start at the end of that queue.
+     * A connection that is still being opened is not replaced before this time. Its TLS handshake can wait at a busy
+     * node. A longer time would cost a holder its lease if the other end is dead.
      */
-    private static final long MAX_OPENING_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long MAX_OPENING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** A replaced connection stays open for its calls. This is the time between two checks whether they have ended. */
     private static final long RETIRE_SECONDS = 5;
