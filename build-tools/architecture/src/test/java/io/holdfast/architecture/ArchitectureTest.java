@@ -297,6 +297,7 @@ class ArchitectureTest {
                 .resideOutsideOfPackages(
                         GUARD,
                         "java..",
+                        "javax.sql..",
                         "com.sun.net.httpserver..",
                         "org.jspecify..",
                         "com.google.errorprone.annotations..") // for compilers: not needed at run time

@@ -16,6 +16,7 @@ import io.holdfast.server.api.convert.CommandMapper;
 import io.holdfast.server.api.convert.RequestValidator;
 import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.api.convert.ViewMapper;
+import io.holdfast.server.net.CallClassification;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
@@ -133,7 +134,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
                 : Duration.ofNanos(ttl(acquire.owner(), ttlMillis).toNanos() / REQUESTS_PER_TTL);
         Duration wait = blockMillis == 0 || most.toMillis() < blockMillis ? most : Duration.ofMillis(blockMillis);
         UnaryOperator<Command> fromCaller = router.fromCaller();
-        Classification classification = Classification.current();
+        Classification classification = CallClassification.current();
         return new Operation<>(
                 false,
                 wait,
@@ -189,7 +190,7 @@ final class LockEndpoint extends LockServiceGrpc.LockServiceImplBase {
         router.route(method, request, out, () -> {
             Command command = toCommand.apply(request);
             UnaryOperator<Command> fromCaller = router.fromCaller();
-            Classification classification = Classification.current();
+            Classification classification = CallClassification.current();
             return Operation.write(() -> store.submit(fromCaller.apply(command), classification)
                     .thenCompose(answer -> isShared(answer.value()).thenApply(it -> toResponse.apply(answer, it))));
         });

@@ -8,6 +8,7 @@ import io.holdfast.core.view.HoldOrigin;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.api.convert.ViewMapper;
 import io.holdfast.server.error.ApiException;
+import io.holdfast.server.net.CallClassification;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
@@ -42,7 +43,7 @@ final class ReleaseByToken {
         Command ofNobody = toCommand.apply(
                 Owner.newBuilder().setId(UUID.randomUUID().toString()).build());
         Caller caller = Caller.current();
-        Classification classification = Classification.current();
+        Classification classification = CallClassification.current();
         // A token never changes its owner, so the release ends the hold that was read, or none.
         return Operation.write(() -> store.read(
                         table -> names.stream()

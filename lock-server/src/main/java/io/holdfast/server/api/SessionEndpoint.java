@@ -19,6 +19,7 @@ import io.holdfast.server.api.convert.ResponseMapper;
 import io.holdfast.server.api.convert.ViewMapper;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.net.CallClassification;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
@@ -113,7 +114,7 @@ final class SessionEndpoint extends SessionServiceGrpc.SessionServiceImplBase {
         router.route(SessionServiceGrpc.getRenewLeasesMethod(), request, out, () -> {
             List<Command> renewals = commands.renewLeases(request);
             UnaryOperator<Command> fromCaller = router.fromCaller();
-            Classification classification = Classification.current();
+            Classification classification = CallClassification.current();
             return Operation.write(() -> {
                 List<CompletableFuture<Answer<Outcome>>> answers = renewals.stream()
                         .map(renewal -> store.submit(fromCaller.apply(renewal), classification)

@@ -22,6 +22,7 @@ import io.holdfast.internal.v1.DoorCommands;
 import io.holdfast.internal.v1.DoorOutcomes;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.net.CallClassification;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.ReplicatedStore;
@@ -196,7 +197,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
         }
         Response<ListValue> response = new Response<>();
         Context.current()
-                .withValue(Classification.OF_CALL, () -> classification)
+                .withValue(CallClassification.OF_CALL, () -> classification)
                 .run(() -> routeValues(list(commands.stream().map(ValueCommands::encode)), response));
         return response.value.thenApply(outcomes -> outcomes.getValuesList().stream()
                 .map(ValueCommands::decodeOutcome)
@@ -273,12 +274,12 @@ public final class DoorEndpoint implements BindableService, CommandPath {
                 () -> operation(
                         checked(() ->
                                 TypedCommands.decodeCommands(door.keyspace().id(), request)),
-                        request.getClient().isEmpty() ? ofUnnamedClient() : Classification.current()));
+                        request.getClient().isEmpty() ? ofUnnamedClient() : CallClassification.current()));
     }
 
     /** Released versions do not name the client. A connection has one call under way, so the call stands for it. */
     private Classification ofUnnamedClient() {
-        Classification ofCall = Classification.current();
+        Classification ofCall = CallClassification.current();
         return new Classification("#" + lastUnnamedClient.incrementAndGet(), ofCall.isRenewal(), ofCall.memory());
     }
 

@@ -24,6 +24,7 @@ import io.holdfast.server.access.EncodedEvents;
 import io.holdfast.server.access.MethodPermissions;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.net.CallClassification;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.net.ConnectionMemory;
 import io.holdfast.server.overload.Classification;
@@ -88,7 +89,7 @@ final class CallMemory implements ServerInterceptor {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
                 // An error can repeat the name of the method, with three characters for each.
-                long bytes = (long) 3 * REQUEST_FACTOR * method.length();
+                long bytes = 3L * REQUEST_FACTOR * method.length();
                 for (byte[] part : InternalMetadata.serialize(headers)) {
                     bytes += ITEM_BYTES + part.length;
                 }
@@ -141,7 +142,7 @@ final class CallMemory implements ServerInterceptor {
         if (incomplete != null) {
             incomplete.call.compareAndSet(null, counted);
         }
-        Context context = Context.current().withValue(Classification.OF_CALL, () -> counted.classification);
+        Context context = Context.current().withValue(CallClassification.OF_CALL, () -> counted.classification);
         ServerCall.Listener<Q> handler = Contexts.interceptCall(context, counted, headers, next);
         counted.started();
         return new SimpleForwardingServerCallListener<>(handler) {
@@ -239,9 +240,9 @@ final class CallMemory implements ServerInterceptor {
             this.classification = new Classification(
                     entry == null ? "" : entry.key(),
                     MethodPermissions.classOf(call.getMethodDescriptor()) == RequestClass.RENEWAL
-                            || (follower != null && headers.containsKey(Classification.RENEWAL_HEADER)),
+                            || (follower != null && headers.containsKey(CallClassification.RENEWAL_HEADER)),
                     Reservation.NONE);
-            setForwardedClient(headers.get(Classification.CLIENT_HEADER));
+            setForwardedClient(headers.get(CallClassification.CLIENT_HEADER));
             if (!type.clientSendsOneMessage()) {
                 call.setOnReadyThreshold(SMALL_BYTES); // responses count only while the stream is not ready
             }

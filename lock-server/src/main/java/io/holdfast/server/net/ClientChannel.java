@@ -36,6 +36,9 @@ final class ClientChannel extends NioSocketChannel {
     /** Whether a handler has asked for more bytes since the last time slice began. */
     private boolean isReadRequested;
 
+    /** The calls of {@link #pause} without a {@link #resume}. */
+    private int pauses;
+
     private boolean isInSlice;
     private long sliceEndNanos;
 
@@ -50,7 +53,7 @@ final class ClientChannel extends NioSocketChannel {
 
     @Override
     protected int doReadBytes(ByteBuf buffer) throws Exception {
-        if (isInSlice ? nanoTime.getAsLong() - sliceEndNanos >= 0 : mustWaitForSlice()) {
+        if (pauses > 0 || (isInSlice ? nanoTime.getAsLong() - sliceEndNanos >= 0 : mustWaitForSlice())) {
             return 0;
         }
         int bytes = super.doReadBytes(buffer);
@@ -97,9 +100,22 @@ final class ClientChannel extends NioSocketChannel {
         return hasBacklog;
     }
 
+    /** Reads nothing until {@link #resume}, also if a handler asks for it. */
+    void pause() {
+        pauses++;
+        isReadRequested = true;
+        clearReadPending();
+    }
+
+    void resume() {
+        if (--pauses == 0 && !hasBacklog && isReadRequested && isActive()) {
+            unsafe().beginRead();
+        }
+    }
+
     @Override
     protected void doBeginRead() throws Exception {
-        if (hasBacklog) {
+        if (hasBacklog || pauses > 0) {
             isReadRequested = true;
         } else {
             super.doBeginRead();

@@ -68,17 +68,30 @@ final class HandshakeQueue {
         FirstRead firstRead = new FirstRead();
         connection.pipeline().addLast(firstRead);
         var unused = connection.closeFuture().addListener(closed -> firstRead.free());
-        tls.ifPresent(it ->
-                connection.pipeline().addLast(it.newHandler(connection.alloc(), step -> run(connection, step))));
+        AtomicInteger steps = new AtomicInteger();
+        tls.ifPresent(it -> connection
+                .pipeline()
+                .addLast(it.newHandler(
+                        connection.alloc(), step -> run(connection, step, steps.getAndIncrement() == 0))));
     }
 
-    private void run(Channel connection, Runnable step) {
+    /**
+     * A request can arrive together with a later step, and the end of the input must not overtake it. During the first
+     * step the socket is read, so that the node notices a client that has given up.
+     */
+    private void run(Channel connection, Runnable step, boolean isFirst) {
+        Optional<ClientChannel> paused =
+                !isFirst && connection instanceof ClientChannel client ? Optional.of(client) : Optional.empty();
+        paused.ifPresent(ClientChannel::pause);
         usedPlaces.incrementAndGet();
         handshakeThreads.execute(() -> {
             try {
                 if (connection.isActive()) {
                     step.run();
+                    paused.ifPresent(it -> it.eventLoop().execute(it::resume));
                 }
+            } catch (RejectedExecutionException e) {
+                // The port is closed, and so is the connection.
             } finally {
                 freePlace();
             }

@@ -15,6 +15,7 @@ import io.holdfast.server.access.Admission;
 import io.holdfast.server.access.Caller;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.net.CallClassification;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.server.overload.Reservation;
@@ -132,7 +133,7 @@ public final class LeaderRouter {
         route(method, request, out, () -> {
             Command command = toCommand.apply(request);
             UnaryOperator<Command> fromCaller = fromCaller();
-            Classification classification = Classification.current();
+            Classification classification = CallClassification.current();
             return Operation.write(() ->
                     store.submit(fromCaller.apply(command), classification).thenApply(toResponse));
         });
@@ -153,7 +154,7 @@ public final class LeaderRouter {
             Function<Answer<T>, A> toResponse) {
         route(method, request, out, () -> {
             Function<LockTable, T> query = toQuery.apply(request);
-            Classification classification = Classification.current();
+            Classification classification = CallClassification.current();
             return Operation.read(() -> store.read(query, classification).thenApply(toResponse));
         });
     }
@@ -167,7 +168,7 @@ public final class LeaderRouter {
             Function<Answer<T>, A> toResponse) {
         route(method, request, out, () -> {
             Function<LockTable, T> query = toQuery.apply(request);
-            Classification classification = Classification.current();
+            Classification classification = CallClassification.current();
             return Operation.read(
                     () -> store.readAfterTick(query, classification).thenApply(toResponse));
         });
@@ -248,7 +249,7 @@ public final class LeaderRouter {
             out.onError(StatusMapper.of(e, method.getFullMethodName()));
             return;
         }
-        Call<Q, A> call = new Call<>(method, request, operation, out, Classification.current(), false);
+        Call<Q, A> call = new Call<>(method, request, operation, out, CallClassification.current(), false);
         if (out instanceof ServerCallStreamObserver<?> client) {
             AtomicReference<@Nullable Call<Q, A>> awaited = call.awaited;
             client.setOnCancelHandler(() -> awaited.set(null));

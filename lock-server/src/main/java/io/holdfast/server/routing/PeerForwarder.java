@@ -23,6 +23,7 @@ import io.holdfast.server.access.AccessControl;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.net.CallClassification;
 import io.holdfast.server.net.ClientEntry;
 import io.holdfast.server.overload.Classification;
 import io.holdfast.v1.CallServiceGrpc;
@@ -127,10 +128,10 @@ public final class PeerForwarder implements AutoCloseable {
             headers.put(ClientEntry.FORWARDED_ORIGIN, origin.getBytes(StandardCharsets.ISO_8859_1));
         }
         if (client != null) {
-            headers.put(Classification.CLIENT_HEADER, client);
+            headers.put(CallClassification.CLIENT_HEADER, client);
         }
         if (isRenewal) {
-            headers.put(Classification.RENEWAL_HEADER, nodeId);
+            headers.put(CallClassification.RENEWAL_HEADER, nodeId);
         }
         headers.put(AccessControl.FORWARDED_BY, nodeId);
         headers.put(TO_NODE, member.id());

@@ -142,4 +142,19 @@ class ClientChannelTest {
 
         awaitBytes(bytes);
     }
+
+    @Test
+    void the_end_of_the_input_waits_while_the_connection_is_paused() throws IOException {
+        ClientChannel paused = (ClientChannel) channels.getLast();
+        thread.submit(paused::pause).syncUninterruptibly();
+
+        sockets.getLast().shutdownOutput();
+        sockets.getFirst().getOutputStream().write(1);
+        awaitBytes(1);
+        thread.submit(() -> {}).syncUninterruptibly();
+        assertThat(paused.isActive()).isTrue();
+
+        thread.execute(paused::resume);
+        await().atMost(TIMEOUT).until(() -> !paused.isActive());
+    }
 }
