@@ -126,6 +126,7 @@ final class CallLimit {
      * @throws HoldfastException.Unavailable if the timeout ends; nothing was sent
      */
     Permit acquire(long timeoutNanos, long maxWaitNanos) throws InterruptedException {
+        NodeCalls.requireNotInterrupted();
         Permit permit = new Permit(timeoutNanos);
         synchronized (this) {
             if (openCalls < limit) {
