@@ -162,8 +162,7 @@ class InboxTest {
         for (int i = 0; i < 300; i++) {
             offer("quiet", false, CHEAP, 1);
 
-            assertThat(clientsOfNextEntry().contains("quiet")
-                            || clientsOfNextEntry().contains("quiet"))
+            assertThat(Stream.generate(this::clientsOfNextEntry).limit(2).anyMatch(it -> it.contains("quiet")))
                     .as("command %d", i)
                     .isTrue();
         }
