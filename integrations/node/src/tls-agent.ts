@@ -12,8 +12,8 @@ export interface TlsRequestOptions extends https.RequestOptions {
 
 /**
  * @internal
- * When many clients connect, a handshake waits in a queue at the node, and a new one would start at the end of that
- * queue. So a request gets its connection only after the handshake. If it gives up earlier, the next one takes over.
+ * When many clients connect, a handshake waits in a queue at the node, and each new one would make that queue
+ * longer. So a request gets its connection only after the handshake. If it gives up earlier, the next one takes over.
  */
 export class TlsAgent extends https.Agent {
   /** The connections whose request has given up, with the name of their node. */

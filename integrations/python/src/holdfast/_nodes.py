@@ -293,7 +293,7 @@ class Nodes:
         return http.client.HTTPConnection(url.netloc, timeout=timeout)
 
     def _open(self, route: Route, node: int, timeout: float) -> http.client.HTTPConnection:
-        """Opens a connection. It keeps a waiting handshake, because a new one would start at the end of the queue."""
+        """Opens a connection. It keeps a waiting handshake, because a new one would lengthen the queue at the node."""
         opening = route.opening.setdefault(node, [])
         connection: http.client.HTTPConnection
         try:

@@ -218,8 +218,8 @@ public final class LockTable {
     }
 
     /**
-     * Returns what a command of the last applied entry has cost, so that the leader can charge its client. This is no
-     * state.
+     * Returns what a command of the last applied entry has cost, so that the leader can charge its client. The result
+     * is not part of the replicated state.
      *
      * @param index the position of the command in that entry
      * @return its work in the units of {@link Budget}, with one unit for each byte of output

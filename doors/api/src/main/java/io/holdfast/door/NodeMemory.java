@@ -24,7 +24,7 @@ public final class NodeMemory {
     /** Output of this size is small. {@link Account#offer} does not count it, because its request has reserved it. */
     public static final int SMALL_BYTES = 2 << 10;
 
-    /** Above the watermark, a connection that holds more than this fraction of the limit gets no large output. */
+    /** If half of a limit is used, a connection that holds more than this fraction of it gets no large output. */
     private static final int OUTPUT_SHARE_DIVISOR = 64;
 
     /** The size of a message with several events. Large ones are faster, but each watcher can have one under way. */
@@ -32,7 +32,7 @@ public final class NodeMemory {
 
     private final long maxBytes;
 
-    /** This object, and the whole node if this is a part of it. The last one is the lock for all fields. */
+    /** The limits that apply: this one, and the node's if this is a part. The last one is the lock for all fields. */
     private final List<NodeMemory> limits;
 
     private final Set<Account> open = new LinkedHashSet<>();
@@ -87,8 +87,8 @@ public final class NodeMemory {
     }
 
     /**
-     * Returns the bytes that each of several clients may hold of what is free below a ceiling. The shares shrink as the
-     * memory fills, so room remains for a further client.
+     * Returns one client's share of the bytes that are free below a ceiling. The shares shrink as the memory fills, so
+     * room remains for a further client.
      */
     public long fairShare(int clients, long ceilingBytes) {
         return (ceilingBytes - bytes) / (4L * Math.max(1, clients));

@@ -277,7 +277,7 @@ public final class DoorEndpoint implements BindableService, CommandPath {
                         request.getClient().isEmpty() ? ofUnnamedClient() : CallClassification.current()));
     }
 
-    /** Released versions do not name the client. A connection has one call under way, so the call stands for it. */
+    /** Below feature level 10, a follower does not name the client. Each call then counts as a new client. */
     private Classification ofUnnamedClient() {
         Classification ofCall = CallClassification.current();
         return new Classification("#" + lastUnnamedClient.incrementAndGet(), ofCall.isRenewal(), ofCall.memory());

@@ -213,7 +213,7 @@ final class CallMemory implements ServerInterceptor {
         /** The node that has forwarded the call; null if it comes from a client. */
         private final @Nullable String follower;
 
-        /** Has a reservation while a request is executed. */
+        /** The classification of the call. It has a reservation while a request is executed. */
         volatile Classification classification;
 
         volatile boolean isRefused;
@@ -248,7 +248,7 @@ final class CallMemory implements ServerInterceptor {
             }
         }
 
-        /** The connection of a follower carries the calls of many clients. Released versions do not name them. */
+        /** The connection of a follower carries the calls of many clients. Version 0.4.0 does not name them. */
         private void setForwardedClient(@Nullable String client) {
             if (follower != null && client != null && !client.isEmpty()) {
                 // Only a hash, because fair queues remember the result, and the sender chooses the length.

@@ -16,8 +16,8 @@ public final class CallClassification {
             Metadata.Key.of("holdfast-client", Metadata.ASCII_STRING_MARSHALLER);
 
     /**
-     * Takes {@link Classification#isRenewal} to the leader. Version 0.4.0 knows this name, and gives such calls its
-     * reserve.
+     * Takes {@link Classification#isRenewal} to the leader. A leader of version 0.4.0 knows this header, and admits
+     * such calls also when its memory is full.
      */
     public static final Metadata.Key<String> RENEWAL_HEADER =
             Metadata.Key.of("holdfast-own-request", Metadata.ASCII_STRING_MARSHALLER);

@@ -22,7 +22,7 @@ final class ClientChannel extends NioSocketChannel {
     /** Netty handles all requests of one read together. A socket with this many bytes has a backlog. */
     static final int READ_BYTES = 2 << 10;
 
-    /** Enough for a long list of renewals. */
+    /** The most reads in one time slice. They are enough for a long list of renewals. */
     static final int READS_PER_SLICE = 32;
 
     private final InputStream input;
@@ -61,7 +61,9 @@ final class ClientChannel extends NioSocketChannel {
         return bytes;
     }
 
-    /** Another node does not wait: its connection serves many clients, which it has put in order itself. */
+    /**
+     * The connection of another node never waits, because that node has already ordered the requests of its clients.
+     */
     private boolean mustWaitForSlice() {
         if (!hasBacklog && !ClientEntry.of(this).isNode() && hasManyBytes()) {
             hasBacklog = true;

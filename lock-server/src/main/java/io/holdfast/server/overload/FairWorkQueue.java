@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>This is weighted fair queuing with estimated costs: the next client is the one that would have used least after
  * its next request. A client is charged an estimate when its request is taken, and the real work when that is known.
  *
- * <p>Half of all work goes to the client that has waited longest instead, and that client's debt is forgiven. So no
- * client starves, also if a pause of the JVM was measured as its work.
+ * <p>Half of all work goes to the client that has waited longest instead, and the earlier work of that client no longer
+ * counts. So no client starves, also if a pause of the JVM was measured as its work.
  *
  * @param <T> the type of the requests
  */
@@ -43,7 +43,7 @@ public final class FairWorkQueue<T> {
     /** The used work with which a client starts after an idle time. Idle time earns no credit. */
     private long virtualTime;
 
-    /** The work that was served in the order of work, minus the work that was served in the order of age. */
+    /** The work served in the order of work, minus that in the order of age. If positive, the oldest client is next. */
     private long creditOfAge;
 
     private long lastSequence;

@@ -21,7 +21,7 @@ public final class RequestMemory {
 
     private record Share(String client, String method) {}
 
-    /** Creates it on the account of the node. Renewals get a third of its size in addition. */
+    /** Creates it for the node's memory. Renewals get a separate memory with a third of that size. */
     public RequestMemory(NodeMemory node) {
         this.renewals = new Pool(new NodeMemory(node.maxBytes() / 3));
         this.others = new Pool(node);
@@ -52,7 +52,7 @@ public final class RequestMemory {
             long held = reservedByShare.getOrDefault(share, 0L);
             boolean isSparse = held == 0 && bytes <= SMALL_BYTES;
             long twelfth = memory.maxBytes() / 12;
-            // Unread output does not keep out a sparse request: the connection with most of it is closed instead.
+            // A sparse request is admitted even if unread output fills the memory. The largest connection is closed.
             if (memory.bytes() + bytes <= 8 * twelfth
                     || held + bytes <= memory.fairShare(reservedByShare.size(), 10 * twelfth)
                     || (isSparse && reservedBytes + bytes <= 11 * twelfth)) {

@@ -75,7 +75,7 @@ final class Inbox {
     /**
      * Removes the operations of the next entry. {@link #finish} must follow, unless they fail.
      *
-     * @param maxOthers the most operations that are no renewals
+     * @param maxOthers the most operations other than renewals
      */
     Batch takeBatch(int maxOthers) {
         Filling entry = new Filling();
@@ -93,7 +93,7 @@ final class Inbox {
         private long bytes;
         private int ofUnknownWork;
 
-        /** Takes operations until the entry has a size. With {@code takesOne}, the first one fits in any case. */
+        /** Takes operations until the entry reaches a limit. With {@code takesOne}, the first one is always taken. */
         void takeFrom(FairWorkQueue<PendingOperation> queue, int maxOperations, long maxBytes, boolean takesOne) {
             boolean mustFit = takesOne;
             for (PendingOperation next = queue.peek(); next != null; next = queue.peek()) {
@@ -136,7 +136,7 @@ final class Inbox {
         adaptLimit(ofUnknownWork, returned > 0, applyNanos);
     }
 
-    /** The budget of an entry cannot know that the node has just started, or shares its processors. */
+    /** Adapts {@link #maxOfUnknownWork} to the operations that have returned, and to the speed of this node. */
     private void adaptLimit(int executed, boolean hasReturned, long applyNanos) {
         long limit = hasReturned ? 2L * executed : Math.max(maxOfUnknownWork, 2L * executed);
         if (applyNanos > 0 && executed >= MIN_OF_UNKNOWN_WORK) {

@@ -74,7 +74,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     /** When this node began to apply the last entry. Only the thread that applies entries uses it. */
     private OptionalLong applyStartNanos = OptionalLong.empty();
 
-    // Guards the fields below. The volatile ones decide a refusal, which needs no lock, because all threads ask.
+    // Guards the fields below. The threads of all ports read the volatile ones without it, to refuse requests.
     // Not held while the log is called or answers are delivered.
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition entryEnded = lock.newCondition();

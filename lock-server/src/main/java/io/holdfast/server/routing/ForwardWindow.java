@@ -10,7 +10,7 @@ import java.util.function.Consumer;
  * connection to the leader would deliver them in their order. Thread safe.
  */
 final class ForwardWindow {
-    /** More would make log entries larger, but a thread that reads their answers would delay other calls for longer. */
+    /** The most calls under way. With more, the thread that reads their answers would delay other calls for longer. */
     static final int MAX_CALLS = 256;
 
     /** The most memory that the calls under way have reserved, for their requests and their expected answers. */
@@ -34,7 +34,7 @@ final class ForwardWindow {
     /**
      * Starts a call now, or when there is room for it.
      *
-     * @param start starts the call, and gets what it must run once when the call has ended
+     * @param start starts the call. Its argument must be run once, when the call has ended
      */
     void add(String client, long bytes, Consumer<Runnable> start) {
         Waiting next;

@@ -91,8 +91,8 @@ public final class Channels implements Endpoints {
     private volatile boolean isClosed;
 
     /**
-     * Renewals have a shared stream of their own. So they do not wait behind other calls, and the node can give their
-     * messages priority, which it does only for a message that contains nothing else.
+     * Renewals have a shared stream of their own. So they do not wait behind other calls, in this client or at the
+     * node.
      */
     private enum Lane {
         RENEWALS,
