@@ -100,6 +100,7 @@ GET_NONE = [
     "if not held:\n if not todo: log.info(held.token)\n return\nawait work()",
     "if is_ours(held): await work()",
     "await job.run(held)",
+    "if not held: return\n" + "".join(f"v{i} = None\nif todo: v{i} = await work()\n" for i in range(16)),
     "async with is_leader() as leads:\n if leads: await work()",
     "async with session() as it:\n if await it.enter_async_context(locks.try_lock('a')): await work()\nawait other()",
 ]
@@ -131,7 +132,7 @@ GET_NONE_AND_A_WARNING = [
     f"{USUAL[:-1]}, session() as it:\n if not held: return\n await work(it)",
     "with contextlib.nullcontext():\n if held: await work()",
     "if held: await held.lost.wait()\nawait asyncio.sleep(0)",
-    "await other()\nawait run_if('a', held)",
+    "await asyncio.sleep(0)\nawait run_if('a', held)",
     "if not held: abort(409)\nawait work()",
     "if not held: abort(409)\nawait other()\nawait work(held.token)",
     "state.is_leader = bool(held)\nawait other()",
@@ -149,6 +150,11 @@ WORK_WITH_A_WARNING = [
     "if held and not todo: await work(held.token)\nelse: await work()",
 ]
 GET_NOT_ACQUIRED = [
+    "await work()\nif held: await other(held.token)",
+    "if todo: await work()\nif held: await other()",
+    "with contextlib.nullcontext():\n await work()\n if held: await other()",
+    "for _ in todo:\n await work()\n if held and held.lost.is_set(): break",
+    "await work(str(held.token) if held else '')",
     "await work()\nheld.check()\nawait other()",
     "await work()\nawait other(held.token)",
     "if held: log.info('ours')\nawait work()\nheld.check()\nawait other()",

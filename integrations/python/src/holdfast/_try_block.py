@@ -3,7 +3,8 @@
 A context manager cannot skip its block. So this module follows the block twice, with the lock and with None:
 
 1. A program that catches NotAcquired relies on it. It gets None only if the whole block is one plain test of the value.
-2. Any other block gets None if its test guards work, with a warning if further work is on both paths.
+2. Any other block gets None if its test guards work, with a warning if further work is on both paths. A block that
+   awaits work before it has looked at the value relies on the lock, so its later test does not count.
 3. The rest would work without the lock, and gets NotAcquired and a warning.
 """
 
@@ -19,7 +20,7 @@ from typing import Any, NamedTuple
 
 from ._bytecode import LEAVES, Block, Step, catches, result_of_await, steps_of
 
-_MAX_STATES = 20_000
+_MAX_STATES = 5_000
 _CAN_AWAIT = inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR | inspect.CO_GENERATOR
 _LOADS = "LOAD_FAST", "LOAD_DEREF", "LOAD_GLOBAL", "LOAD_NAME"
 _STORES = "STORE_FAST", "STORE_CELL", "STORE_DEREF", "STORE_GLOBAL", "STORE_NAME"
@@ -27,6 +28,7 @@ _CALLS = "CALL", "GET_AWAITABLE", "GET_ANEXT", "WITH"
 _NO_RESULT = "POP_", "JUMP", "NOP", "RESUME", "SETUP_"
 _MOVES = *_NO_RESULT, *_LOADS, *_STORES, "STORE_ATTR", "LOAD_CONST", "COPY", "SWAP", "ROT_"
 _CAN_FAIL = *_CALLS, "BINARY_", "LOAD_ATTR", "RAISE_", "RERAISE", "UNPACK_", "FOR_ITER"
+_CONVERSIONS = "str", "repr", "int"
 _LOGGING = re.compile(
     r"print|(.*[._])?log(ger|ging)?\.(debug|info|warn(ing)?|error|exception|critical|log|getLogger|bind)", re.IGNORECASE
 )
@@ -142,7 +144,7 @@ def _judge_block(code: CodeType, offset: int, stacks: frozenset[str], values: _V
     block = Block(steps, own[-1] if own else None)
     if not own or block.depth(start) is None:
         return _Verdict()  # the lock would outlive the function, whose caller is unknown
-    without, holding = (_Path(block, _State(start, (it,)), helpers) for it in values)
+    without, holding = (_follow(block, _State(start, (it,)), helpers) for it in values)
     if without.is_refused or holding.is_refused:
         return _Verdict()
     shared = without.work & holding.work
@@ -161,7 +163,9 @@ def _judge_block(code: CodeType, offset: int, stacks: frozenset[str], values: _V
     guards_work = (bool(holding.calls - without.calls) or without.stores_test) and not without.fails_at_none
     acts_on_test = guards_work or bool(without.calls - holding.calls)  # a call such as `abort(409)` need not return
     return verdict._replace(
-        gets_none=acts_on_test if verdict.shares_work else without.has_tested or only_stores,
+        gets_none=(acts_on_test and not without.awaits_before_test())
+        if verdict.shares_work
+        else without.has_tested or only_stores,
         is_plain=not verdict.shares_work and _is_plain(steps, start, without, holding),
     )
 
@@ -187,8 +191,14 @@ def _is_plain(steps: list[Step], start: int, without: _Path, holding: _Path) -> 
 def _judge_helper(code: CodeType, parameter: str) -> tuple[_Path, _Path] | None:
     """Returns the paths of a function that tests its parameter, and does no work for None."""
     block = Block(steps_of(code), None)
-    without, holding = (_Path(block, _State(0, variables=frozenset({(parameter, it)})), ()) for it in _LOCK)
+    without, holding = (_follow(block, _State(0, variables=frozenset({(parameter, it)})), ()) for it in _LOCK)
     return (without, holding) if without.has_tested and not without.work and not without.is_refused else None
+
+
+def _follow(block: Block, start: _State, helpers: _Helpers) -> _Path:
+    """Each variable with None, True or False can double the states. If there are too many, their values are unknown."""
+    path = _Path(block, start, helpers, knows_constants=True)
+    return _Path(block, start, helpers, knows_constants=False) if path.is_refused else path
 
 
 class _State(NamedTuple):
@@ -207,9 +217,9 @@ class _State(NamedTuple):
             stack = stack[1:]
         return self._replace(step=self.step + 1, stack=stack)
 
-    def storing(self, name: str, value: Any, is_local: bool) -> _State:
+    def storing(self, name: str, value: Any, keeps_constant: bool) -> _State:
         variables = {it for it in self.variables if it[0] != name}
-        if isinstance(value, _Known) and (is_local or value.source != "constant"):
+        if isinstance(value, _Known) and (keeps_constant or value.source != "constant"):
             variables.add((name, value))
         return self._replace(variables=frozenset(variables))
 
@@ -217,8 +227,8 @@ class _State(NamedTuple):
 class _Path:
     """What a block can do for one value of `try_lock`."""
 
-    def __init__(self, block: Block, start: _State, helpers: _Helpers) -> None:
-        self._block, self._helpers = block, helpers
+    def __init__(self, block: Block, start: _State, helpers: _Helpers, knows_constants: bool) -> None:
+        self._block, self._helpers, self._knows_constants = block, helpers, knows_constants
         self.visited: set[int] = set()
         self.tests: set[int] = set()
         """The jumps that depend on the value."""
@@ -230,7 +240,11 @@ class _Path:
         self.receivers: set[str] = set()
         self.yields: set[tuple[int, Any]] = set()
         self._results: set[Any] = set()
-        self.has_tested = self.stores_test = self.fails_at_none = self.is_refused = False
+        self._awaits: set[int] = set()
+        """The steps that begin awaited work."""
+        self._testing: set[int] = set()
+        """The steps that look at the value."""
+        self.stores_test = self.fails_at_none = self.is_refused = False
         todo, seen = [start], set()
         while todo and not self.is_refused:
             state = todo.pop()
@@ -238,6 +252,13 @@ class _Path:
                 seen.add(state)
                 todo += self._follow(state)
                 self.is_refused |= len(seen) > _MAX_STATES
+
+    @property
+    def has_tested(self) -> bool:
+        return bool(self._testing)
+
+    def awaits_before_test(self) -> bool:
+        return self.has_tested and any(it < min(self._testing) for it in self._awaits)
 
     def result(self) -> Any:
         first = next(iter(self._results), None)
@@ -255,6 +276,9 @@ class _Path:
             key = step.line, f"{step.name} {subject}"
             self.work.add(key)
             self.calls.update([key] * (step.name in _CALLS))
+            names = step.name, self._block.steps[state.step + 1].name
+            if "GET_AWAITABLE" in names and "WITH" not in names and not subject.endswith("sleep"):
+                self._awaits.add(state.step)
         if step.handler is not None and self._block.depth(state.step) and self._can_fail(state, step, subject):
             states.append(state._replace(step=step.handler, stack=()))
         return states
@@ -287,13 +311,16 @@ class _Path:
         if name == "sys.exit":
             return name, True, []
         if is_test and arguments and arguments[0] in _LOCK + _TEST:
-            result = self._test(arguments[0], bool(arguments[0].value))
+            result = self._test(state, arguments[0], bool(arguments[0].value))
         elif _LOGGING.fullmatch(name):
             result = "logger" if name.endswith((".getLogger", ".bind")) else _RESULT
+        elif name in _CONVERSIONS:
+            result = ""
         elif name.startswith(_HELD):
             result = ""  # only an await of it is work, as in `await held.lost.wait()`
         elif helper := self._follow_helper(name, arguments, step.value):
-            self.has_tested, is_work = True, bool(helper.calls)
+            self._testing.add(state.step)
+            is_work = bool(helper.calls)
             result = _RESULT if following == "GET_AWAITABLE" else helper.result()
         else:
             is_end_of_with = not name and state.top(3) == (_Known(None),) * 3
@@ -312,8 +339,9 @@ class _Path:
                         return paths[_LOCK.index(value)]
         return None
 
-    def _test(self, tested: _Known, result: bool) -> _Known:
-        self.has_tested |= tested.source != "constant"
+    def _test(self, state: _State, tested: _Known, result: bool) -> _Known:
+        if tested.source != "constant":
+            self._testing.add(state.step)
         return _Known(result, "constant" if tested.source == "constant" else "test")
 
     def _execute(self, state: _State, step: Step) -> list[_State]:
@@ -333,7 +361,7 @@ class _Path:
         if name.startswith(_LOADS):
             return [state.then(0, *slot, dict(state.variables).get(step.value, step.value))]
         if name in _STORES:
-            return [state.then(1).storing(step.value, top, name == "STORE_FAST")]
+            return [state.then(1).storing(step.value, top, self._knows_constants and name == "STORE_FAST")]
         if name == "STORE_ATTR":
             return [state.then(2).storing(f"{top}.{step.value}", below if top else "", False)]
         if name == "LOAD_CONST":
@@ -350,13 +378,13 @@ class _Path:
         if name in ("WITH", "WITH_EXCEPT_START"):
             return [state.then(1, *[""] * step.effect, _RESULT)]
         if name in ("TO_BOOL", "UNARY_NOT") and isinstance(top, _Known):
-            return [state.then(1, self._test(top, bool(top.value) == (name == "TO_BOOL")))]
+            return [state.then(1, self._test(state, top, bool(top.value) == (name == "TO_BOOL")))]
         if name == "MATCH_CLASS" and state.top(3)[0] in _LOCK and str(below).endswith("Held"):
             return [state.then(1 - step.effect, state.top(3)[0])]
         is_comparison = name == "IS_OP" or (name == "COMPARE_OP" and step.value in ("==", "!="))
         if is_comparison and isinstance(below, _Known) and isinstance(top, _Known) and not isinstance(top.value, str):
             is_true = (below.value is top.value) == (step.value in (0, "=="))
-            return [state.then(2, self._test(top if below.source == "constant" else below, is_true))]
+            return [state.then(2, self._test(state, top if below.source == "constant" else below, is_true))]
         if name.startswith(_NO_RESULT):
             return [state.then(max(-step.effect, 0), *[""] * step.effect)]
         if name.startswith(("SWAP", "ROT_")):
@@ -374,7 +402,7 @@ class _Path:
         truth = top.value is not None if "NONE" in step.name else bool(top.value)
         taken = jumped if truth == ("IF_TRUE" in step.name or "IF_NOT_NONE" in step.name) else continued
         if top.source != "constant":
-            self.has_tested = True
+            self._testing.add(state.step)
             self.tests.add(state.step)
             # `assert held` is for a type checker, and expects NotAcquired.
             self.is_refused |= not top.value and self._block.steps[taken.step].name == "ASSERT"
