@@ -13,6 +13,7 @@ import threading
 import unittest
 import warnings
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 import django.conf
 import django.db
@@ -322,6 +323,15 @@ class SqlAlchemySession(ImplicitTransactions, KeepsLock, unittest.TestCase):
 
     def begin(self):
         return self.database.begin()
+
+    def test_a_lock_that_waits_long_for_the_end_of_a_transaction_is_reported(self):
+        locks = InMemoryCluster().connect()
+        with mock.patch("holdfast._commits._MAX_DELAY", 0), self.assertLogs("holdfast") as logged:
+            with self.assertRaises(RowMissing), locks.lock("a", ttl=600) as held:
+                self.update(held, where={"id": 3})
+            until(lambda: any("commit or roll back" in it for it in logged.output))
+        self.database.rollback()
+        self.await_free(locks)
 
     def test_a_dropped_session_frees_the_lock(self):
         locks, session = InMemoryCluster().connect(), self.database.session_factory()

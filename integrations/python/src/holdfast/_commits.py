@@ -48,10 +48,17 @@ class KeptLock:
 
     def watch(self) -> None:
         """Polls, because no library reports each end of a transaction after it has happened."""
-        pause = _FIRST_PAUSE
+        pause, has_warned = _FIRST_PAUSE, False
         while self.is_needed() and self.lease.is_live():
             if now() - self._since > _MAX_DELAY and self._has_delayed_a_call():
                 self.release(f"a call of this process has waited for a lock for {_MAX_DELAY} s")
+            elif now() - self._since > _MAX_DELAY and not has_warned:
+                has_warned = True
+                log.warning(
+                    "%s is still held %s s after its block, because the transaction of its fenced write is open;"
+                    " commit or roll back, also after a refused write",
+                    *(self.lease.request.title, _MAX_DELAY),
+                )
             time.sleep(pause)
             pause = min(1.2 * pause, _MAX_PAUSE)
         loss = None if self.lease.is_live() else self.lease.loss()
