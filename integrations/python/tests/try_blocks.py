@@ -100,6 +100,7 @@ GET_NONE = [
     "if not held:\n if not todo: log.info(held.token)\n return\nawait work()",
     "if is_ours(held): await work()",
     "await job.run(held)",
+    "return await other(1) if held else await other(2)",
     "if not held: return\n" + "".join(f"v{i} = None\nif todo: v{i} = await work()\n" for i in range(16)),
     "async with is_leader() as leads:\n if leads: await work()",
     "async with session() as it:\n if await it.enter_async_context(locks.try_lock('a')): await work()\nawait other()",
@@ -110,6 +111,13 @@ if sys.version_info >= (3, 10):
         "match held:\n case aio.Held(): await work()\n case _: await other()",
     ]
 GET_NONE_AND_A_WARNING = [
+    "if not todo: return await other()\nif not held: return\nawait work()",
+    "if not todo: await other()\nelif held: await work()",
+    "for _ in todo:\n if held: await work()\n await other()",
+    (
+        "async with session() as it:\n held = await it.enter_async_context(locks.try_lock('a'))\n"
+        " await it.enter_async_context(session())\n if held: await work()"
+    ),
     "if not todo or held is None:\n await other()\n return {'status': 'skipped'}\nawait work()",
     "if held is None or not todo:\n await asyncio.sleep(0)\n continue\nawait work()",
     "if not held or await other():\n return await other()\nawait work()",
@@ -150,6 +158,8 @@ WORK_WITH_A_WARNING = [
     "if held and not todo: await work(held.token)\nelse: await work()",
 ]
 GET_NOT_ACQUIRED = [
+    "return [await work(), 1 if held else 0]",
+    "print(end='', file=state)\nif held: log.info('ours')",
     "await work()\nif held: await other(held.token)",
     "if todo: await work()\nif held: await other()",
     "with contextlib.nullcontext():\n await work()\n if held: await other()",
@@ -210,6 +220,8 @@ PLAIN = [
     "if held is None:\n await other()\n return\nawait work()",
     "if isinstance(held, aio.Held): await work()\nelse: log.info('busy')",
     "return await work() if held else await other()",
+    "return dict(result=await work()) if held else dict(result='cached')",
+    "return await work() if held else count or 'cached'",
 ]
 NOT_PLAIN = [
     "await save('a', held)",

@@ -28,9 +28,11 @@ _CALLS = "CALL", "GET_AWAITABLE", "GET_ANEXT", "WITH"
 _NO_RESULT = "POP_", "JUMP", "NOP", "RESUME", "SETUP_"
 _MOVES = *_NO_RESULT, *_LOADS, *_STORES, "STORE_ATTR", "LOAD_CONST", "COPY", "SWAP", "ROT_"
 _CAN_FAIL = *_CALLS, "BINARY_", "LOAD_ATTR", "RAISE_", "RERAISE", "UNPACK_", "FOR_ITER"
+_PREPARATIONS = "sleep", ".enter_async_context"
 _CONVERSIONS = "str", "repr", "int"
 _LOGGING = re.compile(
-    r"print|(.*[._])?log(ger|ging)?\.(debug|info|warn(ing)?|error|exception|critical|log|getLogger|bind)", re.IGNORECASE
+    r"print|(.*[._])?log(ger|ging)?\.a?(debug|info|warn(ing)?|error|exception|critical|log|getLogger|bind)",
+    re.IGNORECASE,
 )
 
 
@@ -162,12 +164,11 @@ def _judge_block(code: CodeType, offset: int, stacks: frozenset[str], values: _V
     # A failure at `held.token` also skips later work, but the block does not expect None then.
     guards_work = (bool(holding.calls - without.calls) or without.stores_test) and not without.fails_at_none
     acts_on_test = guards_work or bool(without.calls - holding.calls)  # a call such as `abort(409)` need not return
-    return verdict._replace(
-        gets_none=(acts_on_test and not without.awaits_before_test())
-        if verdict.shares_work
-        else without.has_tested or only_stores,
-        is_plain=not verdict.shares_work and _is_plain(steps, start, without, holding),
-    )
+    if not lines and _is_plain(steps, start, without, holding):
+        return _Verdict(gets_none=True, is_plain=True)
+    if verdict.shares_work:
+        return verdict._replace(gets_none=acts_on_test and not without.awaits_before_test)
+    return verdict._replace(gets_none=without.has_tested or only_stores)
 
 
 def _loads(step: Step, store: Step) -> bool:
@@ -178,11 +179,14 @@ def _is_plain(steps: list[Step], start: int, without: _Path, holding: _Path) -> 
     """Recognizes the forms for which version 0.4.0 gives None."""
     test = next((i for i in range(start + 1, len(steps)) if steps[i].target is not None), start)
     before, both = steps[start + 1 : test], without.visited & holding.visited
-    later = [steps[i] for i in without.visited | holding.visited if i > test]
+    line = [i for i in without.visited | holding.visited if i > test and steps[i].line == steps[test].line]
+    # In `a if held else b or c`, the second jump is no part of the test.
+    has_else = any(steps[i].name.startswith("LOAD_") for i in without.visited.intersection(line))
     return (
         test in without.tests
+        and not without.working & holding.working
         and not any(it.name.startswith(("STORE_", "POP_TOP", "NOP", "SETUP_", "WITH")) for it in before)
-        and not any("_IF_" in it.name and it.line == steps[test].line for it in later)
+        and (has_else or not any("_IF_" in steps[i].name for i in line))
         and not any(steps[i].name.startswith((*_LOADS, *_CALLS)) for i in both if i > test)
     )
 
@@ -207,6 +211,8 @@ class _State(NamedTuple):
     """The top of the stack. The values below it are unknown."""
     variables: frozenset[tuple[str, _Known]] = frozenset()
     """Also attributes, with names such as `self.is_leader`."""
+    first: str = ""
+    """What the block has done first on its way here: "test" for a test of the value, or "await" for awaited work."""
 
     def top(self, count: int) -> tuple[Any, ...]:
         return (("",) * count + self.stack)[len(self.stack) :]
@@ -237,13 +243,14 @@ class _Path:
         """The calls and awaits, except those for the log."""
         self.work: set[tuple[int, str]] = set()
         """The calls, and the changes of objects that outlive the function."""
+        self.working: set[int] = set()
+        """The steps that do such work."""
         self.receivers: set[str] = set()
         self.yields: set[tuple[int, Any]] = set()
         self._results: set[Any] = set()
-        self._awaits: set[int] = set()
-        """The steps that begin awaited work."""
         self._testing: set[int] = set()
         """The steps that look at the value."""
+        self.awaits_before_test = False
         self.stores_test = self.fails_at_none = self.is_refused = False
         todo, seen = [start], set()
         while todo and not self.is_refused:
@@ -256,9 +263,6 @@ class _Path:
     @property
     def has_tested(self) -> bool:
         return bool(self._testing)
-
-    def awaits_before_test(self) -> bool:
-        return self.has_tested and any(it < min(self._testing) for it in self._awaits)
 
     def result(self) -> Any:
         first = next(iter(self._results), None)
@@ -276,12 +280,15 @@ class _Path:
             key = step.line, f"{step.name} {subject}"
             self.work.add(key)
             self.calls.update([key] * (step.name in _CALLS))
-            names = step.name, self._block.steps[state.step + 1].name
-            if "GET_AWAITABLE" in names and "WITH" not in names and not subject.endswith("sleep"):
-                self._awaits.add(state.step)
+            self.working.add(state.step)
         if step.handler is not None and self._block.depth(state.step) and self._can_fail(state, step, subject):
             states.append(state._replace(step=step.handler, stack=()))
-        return states
+        if state.step in self._testing:
+            self.awaits_before_test |= state.first == "await"
+            return [it._replace(first="test") for it in states]
+        names = step.name, self._block.steps[min(state.step + 1, len(self._block.steps) - 1)].name
+        is_awaited = "GET_AWAITABLE" in names and "WITH" not in names and not subject.endswith(_PREPARATIONS)
+        return [it._replace(first="await") for it in states] if is_work and is_awaited and not state.first else states
 
     def _can_fail(self, state: _State, step: Step, subject: str) -> bool:
         """Assumes that a line for the log does not fail."""
@@ -312,7 +319,7 @@ class _Path:
             return name, True, []
         if is_test and arguments and arguments[0] in _LOCK + _TEST:
             result = self._test(state, arguments[0], bool(arguments[0].value))
-        elif _LOGGING.fullmatch(name):
+        elif _LOGGING.fullmatch(name) and ("file" not in step.value or {"sys.stderr", "sys.stdout"} & {*arguments}):
             result = "logger" if name.endswith((".getLogger", ".bind")) else _RESULT
         elif name in _CONVERSIONS:
             result = ""
