@@ -64,7 +64,14 @@ function abandonNow(): void {
 
 function releaseNow(): void {
   const hasChild = [...children].some((it) => it.pid !== undefined && it.exitCode === null && it.signalCode === null);
-  if (hasChild || threads.size > 0 || process.getActiveResourcesInfo().some((it) => STILL_WORKING.test(it))) return;
+  if (hasChild || threads.size > 0 || process.getActiveResourcesInfo().some((it) => STILL_WORKING.test(it))) {
+    // Node.js prints no process warning during the exit.
+    console.warn(
+      "holdfast: the locks of this program stay until they expire, because a thread, a child process or a file" +
+        " operation can still be working. To free them at once, await close() before the exit.",
+    );
+    return;
+  }
   const all = [...grants].map(([request, { nodes, end }]) => ({ nodes, request, token: end() }));
   all.forEach((it) => it.token && forgetGrant(it.request));
   sendNow(all.filter((it) => it.token));

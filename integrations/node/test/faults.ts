@@ -73,6 +73,11 @@ test("a signal frees no lock, nor does an exit while a child process or a thread
   }
 });
 
+test("an exit that leaves its locks says so", async () => {
+  const code = `console.warn = console.log; (await import("node:child_process")).spawn("cat"); process.exit()`;
+  assert.match(await holder(code), /stay until they expire/);
+});
+
 test("a later listener of the exit sees that a lock is released", async () => {
   const code = `process.on("exit", () => console.log(String(first.isHeld))); process.exit()`;
   assert.equal(await holder(code), "false\n0");
