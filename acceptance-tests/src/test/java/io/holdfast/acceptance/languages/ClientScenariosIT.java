@@ -147,6 +147,11 @@ class ClientScenariosIT {
         return settings(from(cluster.followers().getFirst()), 60);
     }
 
+    private static Map<String, String> settings(CountingProxy proxy) {
+        return Map.of(
+                "HOLDFAST_ENDPOINTS", proxy.address(), "HOLDFAST_HTTP_ENDPOINTS", proxy.address(), "TIMEOUT", "60");
+    }
+
     private Driver driver(Kind kind, Map<String, String> settings) {
         started.add(new Driver(kind, settings));
         return started.getLast();
@@ -377,20 +382,11 @@ class ClientScenariosIT {
     void all_clients_serve_many_new_callers_with_few_status_requests_and_connections() throws Exception {
         NodeProcess node = otherCluster.leader();
         for (Kind kind : Kind.values()) {
-            int port = kind == Kind.JAVA
-                    ? node.address().clientPort()
-                    : URI.create("//" + node.httpAddress()).getPort();
-            try (CountingProxy proxy = new CountingProxy(port)) {
-                Map<String, String> settings = Map.of(
-                        "HOLDFAST_ENDPOINTS",
-                        proxy.address(),
-                        "HOLDFAST_HTTP_ENDPOINTS",
-                        proxy.address(),
-                        "TIMEOUT",
-                        "60");
+            try (CountingProxy proxy = proxy(node, kind)) {
                 long before = grpcStatusRequests(node);
 
-                assertThat(driver(kind, settings).call("burst burst* 500")).isEqualTo("500");
+                assertThat(driver(kind, settings(proxy)).call("burst burst* 500"))
+                        .isEqualTo("500");
 
                 long asked = kind == Kind.JAVA ? grpcStatusRequests(node) - before : proxy.httpStatusRequests();
                 System.out.println(kind + ": " + asked + " status requests, " + proxy.connections() + " connections");
@@ -399,6 +395,35 @@ class ClientScenariosIT {
                 assertThat(proxy.connections()).as("connections of %s", kind).isLessThan(250);
             }
         }
+    }
+
+    @Test
+    void all_clients_replace_a_new_connection_that_stays_silent() throws Exception {
+        List<CountingProxy> proxies = new ArrayList<>();
+        try {
+            List<Driver> all = new ArrayList<>();
+            for (Kind kind : Kind.values()) {
+                proxies.add(proxy(otherCluster.leader(), kind));
+                all.add(driver(kind, settings(proxies.getLast())));
+            }
+            all(all, "lock silent* ttl=24", TOKEN);
+            for (CountingProxy proxy : proxies) {
+                proxy.loseBackend();
+            }
+            awaitRenewal(all, "silent*");
+        } finally {
+            for (CountingProxy proxy : proxies) {
+                proxy.close();
+            }
+        }
+    }
+
+    /** {@return a proxy for the port that a kind of client uses} */
+    private static CountingProxy proxy(NodeProcess node, Kind kind) throws IOException {
+        return new CountingProxy(
+                kind == Kind.JAVA
+                        ? node.address().clientPort()
+                        : URI.create("//" + node.httpAddress()).getPort());
     }
 
     private static long grpcStatusRequests(NodeProcess node) throws IOException {

@@ -7,6 +7,9 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A proxy for a port of a node that counts the connections, and the HTTP requests for the status of the node. */
@@ -14,6 +17,8 @@ final class CountingProxy implements AutoCloseable {
     private final ServerSocket server = new ServerSocket(0, 1_024, InetAddress.getLoopbackAddress());
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicInteger statusRequests = new AtomicInteger();
+    private final Queue<Socket> clients = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean isNextSilent = new AtomicBoolean();
 
     CountingProxy(int port) throws IOException {
         Thread.startVirtualThread(() -> {
@@ -21,6 +26,10 @@ final class CountingProxy implements AutoCloseable {
                 while (true) {
                     Socket client = server.accept();
                     connections.incrementAndGet();
+                    clients.add(client);
+                    if (isNextSilent.getAndSet(false)) {
+                        continue;
+                    }
                     Socket node = new Socket(InetAddress.getLoopbackAddress(), port);
                     Thread.startVirtualThread(() -> copy(client, node));
                     Thread.startVirtualThread(() -> copy(node, client));
@@ -52,6 +61,18 @@ final class CountingProxy implements AutoCloseable {
         return "127.0.0.1:" + server.getLocalPort();
     }
 
+    /** Closes all connections, and never answers the next one, as a load balancer does if its backend has died. */
+    void loseBackend() throws IOException {
+        isNextSilent.set(true);
+        closeClients();
+    }
+
+    private void closeClients() throws IOException {
+        for (int open = clients.size(); open > 0; open--) {
+            clients.remove().close();
+        }
+    }
+
     int connections() {
         return connections.get();
     }
@@ -63,5 +84,6 @@ final class CountingProxy implements AutoCloseable {
     @Override
     public void close() throws IOException {
         server.close();
+        closeClients();
     }
 }

@@ -134,6 +134,28 @@ class HttpCertificatesTest {
                 .contains("CERTIFICATE_REQUIRED");
     }
 
+    /** The check of the client's certificate runs on another thread, which the end of the input must not overtake. */
+    @Test
+    void a_client_that_closes_its_sending_side_right_after_its_handshake_gets_its_answer() throws Exception {
+        open("");
+
+        for (int i = 0; i < 20; i++) {
+            SSLContext withoutEarlierSession = client(Optional.of("app"));
+            try (Socket plain = new Socket("127.0.0.1", door.port());
+                    Socket socket = withoutEarlierSession
+                            .getSocketFactory()
+                            .createSocket(plain, "localhost", door.port(), true)) {
+                plain.setSoTimeout(30_000);
+                plain.setTcpNoDelay(true);
+                socket.getOutputStream().write("GET /v1/locks HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(UTF_8));
+                plain.shutdownOutput();
+
+                assertThat(new String(socket.getInputStream().readNBytes(12), UTF_8))
+                        .isEqualTo("HTTP/1.1 200");
+            }
+        }
+    }
+
     @Test
     void the_other_ports_require_the_certificate_in_the_handshake() throws Exception {
         open("");
