@@ -25,16 +25,24 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
     final HttpConnection connection;
     private final Channel client;
     private final LocalCall<?, ?> call;
+    private final Executor callThread;
     private final AtomicInteger unsent = new AtomicInteger();
 
-    // Only for the thread of the connection.
+    private volatile UnaryOperator<String> fieldNames = UnaryOperator.identity();
+
+    /** Only the thread of the connection uses it. */
     private boolean isOver;
-    private UnaryOperator<String> fieldNames = UnaryOperator.identity();
 
     ApiExchange(HttpConnection connection, Channel client, ServerMethodDefinition<?, ?> method) {
+        this(connection, client, method, connection::run);
+    }
+
+    /** Creates an exchange whose call starts on the thread of {@code callThread}, which then also ends it. */
+    ApiExchange(HttpConnection connection, Channel client, ServerMethodDefinition<?, ?> method, Executor callThread) {
         this.connection = connection;
+        this.callThread = callThread;
         this.client = client;
-        this.call = new LocalCall<>(method, Context.ROOT, HttpConnection.attributes(client), this, connection::run);
+        this.call = new LocalCall<>(method, Context.ROOT, HttpConnection.attributes(client), this, callThread);
     }
 
     /**
@@ -50,7 +58,7 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
     /** Ends the exchange, because the client has gone. */
     final void cancel() {
         isOver = true;
-        call.cancel();
+        callThread.execute(call::cancel);
     }
 
     /** Reports that the client has read what was sent. */
@@ -110,8 +118,9 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
                 ServerMethodDefinition<?, ?> method,
                 Optional<String> idempotencyKey,
                 Function<Message, Optional<ProblemDetails>> refusal,
-                Executor workers) {
-            super(connection, client, method);
+                Executor workers,
+                Executor callThread) {
+            super(connection, client, method, callThread);
             this.idempotencyKey = idempotencyKey;
             this.refusal = refusal;
             this.workers = workers;

@@ -68,7 +68,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -381,33 +381,52 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         return form;
     }
 
-    /** Parses a large body on another thread, so that the other connections of this thread do not wait for it. */
+    /**
+     * Parses a large body and starts its call on another thread, so that the other connections of this thread do not
+     * wait for it (invariant I11). It is one task, because a parsed request that waited would need too much memory.
+     */
     private void parseAndStart(HttpHeaders headers, HttpRoute route, byte[] body, QueryStringDecoder uri) {
         Counted<byte[]> waiting = buffers().hold(body, 0); // it counts already, and is dropped with the connection
         String client = ClientEntry.of(client().channel()).key();
-        int sizeClass = Integer.highestOneBit(body.length);
-        CompletableFuture<Optional<RequestForm>> parsed = CompletableFuture.supplyAsync(
-                () -> waiting.take().map(it -> parse(route, it, uri)),
-                task -> site.largeBodies().execute(client, sizeClass, task));
-        parsed.whenComplete((message, failure) -> run(() -> {
+        Executor afterStart = task -> site.largeBodies().execute(client, ApiExchange.class, task);
+        site.largeBodies().execute(client, Integer.highestOneBit(body.length), () -> {
             try {
-                if (client().channel().isActive()) {
-                    parsed.join().ifPresent(form -> start(headers, route, form));
-                }
+                waiting.take().ifPresent(it -> start(headers, route, parse(route, it, uri), this::run, afterStart));
             } catch (RuntimeException e) {
-                respond(problem(e, route.path()));
+                run(() -> respond(problem(e, route.path())));
             }
-        }));
+        });
     }
 
     private void start(HttpHeaders headers, HttpRoute route, RequestForm form) {
+        start(headers, route, form, Runnable::run, this::run);
+    }
+
+    /**
+     * Starts a call on the present thread.
+     *
+     * @param connectionThread runs a task on the thread of the connection
+     * @param presentThread runs a task on the present thread, after this method has returned
+     */
+    private void start(
+            HttpHeaders headers, HttpRoute route, RequestForm form, Executor connectionThread, Executor presentThread) {
         Message.Builder message = form.message();
-        ApiExchange started = exchange(client().channel(), headers, route, form);
-        exchange = started;
+        ApiExchange started = exchange(client().channel(), headers, route, form, presentThread);
         FieldDescriptor wait = message.getDescriptorForType().findFieldByName("wait_ms");
-        canWait = started instanceof HttpEventStream || (wait != null && message.hasField(wait));
-        started.start(headers(headers), message.build(), form.fieldNames());
-        endWaitIfInputIsClosed();
+        boolean waits = started instanceof HttpEventStream || (wait != null && message.hasField(wait));
+        Message request = message.build();
+        connectionThread.execute(() -> adopt(started, waits));
+        started.start(headers(headers), request, form.fieldNames());
+    }
+
+    private void adopt(ApiExchange started, boolean waits) {
+        if (client().channel().isActive()) {
+            exchange = started;
+            canWait = waits;
+            endWaitIfInputIsClosed();
+        } else {
+            started.cancel();
+        }
     }
 
     /**
@@ -449,7 +468,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         return MessageJson.utf8(bytes.getBytes(ISO_8859_1), "the query of the URL");
     }
 
-    private ApiExchange exchange(Channel client, HttpHeaders headers, HttpRoute route, RequestForm form) {
+    private ApiExchange exchange(
+            Channel client, HttpHeaders headers, HttpRoute route, RequestForm form, Executor callThread) {
         Message.Builder message = form.message();
         ServerMethodDefinition<?, ?> method =
                 Objects.requireNonNull(site.methods().get(route.rpc().getFullMethodName()));
@@ -468,7 +488,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                 method,
                 key,
                 form.isStrict() ? StrictAnswers.of(message) : answer -> Optional.empty(),
-                site.workers());
+                site.workers(),
+                callThread);
     }
 
     private void refuseMethod(FullHttpRequest request, HttpMethod allowed) {

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * @param statusPages metrics and health
  * @param security checks access tokens
  * @param workers runs tasks that are too long for the threads of the connections
- * @param largeBodies parses large request bodies
+ * @param largeBodies parses large request bodies and starts their calls, on one thread
  * @param eventTexts converts the messages of watches
  * @param slices sends the events of watches
  */

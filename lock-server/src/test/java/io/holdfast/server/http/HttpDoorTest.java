@@ -4,6 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.holdfast.core.command.Applied;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.command.Event;
@@ -34,6 +39,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -61,6 +67,7 @@ class HttpDoorTest {
     private Duration requestTimeout = Duration.ofMinutes(5);
     private final DoorSecurity plain = TestDoor.withMemory(MAX_UNSENT);
     private final NodeMemory unsent = plain.access().limits().memory();
+    private final List<Thread> callThreads = new CopyOnWriteArrayList<>();
     private TestDoor grpc;
     private HttpDoor door;
 
@@ -75,9 +82,20 @@ class HttpDoorTest {
                 new Health("n1", false, Optional.empty(), List.of(new Trouble(Trouble.Kind.NO_LEADER, "no leader")));
         door = HttpDoor.start(
                 new HttpDoor.Options(new HostPort("127.0.0.1", 0), MAX_CONNECTIONS, MAX_BODY, requestTimeout),
-                grpc.door.localServices(),
+                grpc.door.localServices().stream()
+                        .map(service -> ServerInterceptors.intercept(service, new ThreadRecorder()))
+                        .toList(),
                 new StatusPages(new NodeMetrics(), () -> health),
                 security);
+    }
+
+    private final class ThreadRecorder implements ServerInterceptor {
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            callThreads.add(Thread.currentThread());
+            return next.startCall(call, headers);
+        }
     }
 
     /** Only the tests of the request timeout have a short one, so that the others do not depend on speed. */
@@ -134,6 +152,16 @@ class HttpDoorTest {
                 .satisfies(it -> assertThat(it[2]).startsWith("503 Service Unavailable"))
                 .satisfies(it -> assertThat(it[52]).startsWith("200 OK"))
                 .satisfies(it -> assertThat(it[53]).startsWith("400 Bad Request"));
+    }
+
+    @Test
+    void a_large_request_is_not_started_by_a_thread_that_serves_connections() throws IOException {
+        String large = RELEASE + " ".repeat(MessageJson.MAX_QUICK_BYTES);
+        assertThat(post("/v1/lock/release", large, "Content-Type: application/json"))
+                .startsWith("HTTP/1.1 200 ");
+
+        assertThat(callThreads).hasSize(1);
+        assertThat(door.threads()).noneMatch(it -> it.inEventLoop(callThreads.getFirst()));
     }
 
     private static String largeRelease(String json) {
