@@ -1,6 +1,7 @@
 package io.holdfast.server.http;
 
 import com.google.protobuf.Message;
+import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
@@ -34,15 +35,26 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
     private boolean isOver;
 
     ApiExchange(HttpConnection connection, Channel client, ServerMethodDefinition<?, ?> method) {
-        this(connection, client, method, connection::run);
+        this(connection, client, method, CallOrigin.onThreadOf(connection, client));
     }
 
-    /** Creates an exchange whose call starts on the thread of {@code callThread}, which then also ends it. */
-    ApiExchange(HttpConnection connection, Channel client, ServerMethodDefinition<?, ?> method, Executor callThread) {
+    ApiExchange(HttpConnection connection, Channel client, ServerMethodDefinition<?, ?> method, CallOrigin origin) {
         this.connection = connection;
-        this.callThread = callThread;
         this.client = client;
-        this.call = new LocalCall<>(method, Context.ROOT, HttpConnection.attributes(client), this, callThread);
+        this.callThread = origin.thread();
+        this.call = new LocalCall<>(method, Context.ROOT, origin.attributes(), this, callThread);
+    }
+
+    /**
+     * Who makes a call, and where it runs.
+     *
+     * @param attributes the address and the TLS session of the client, from the time when its request arrived
+     * @param thread runs a task later on the thread that starts the call, which also ends it
+     */
+    record CallOrigin(Attributes attributes, Executor thread) {
+        static CallOrigin onThreadOf(HttpConnection connection, Channel client) {
+            return new CallOrigin(HttpConnection.attributes(client), connection::run);
+        }
     }
 
     /**
@@ -119,8 +131,8 @@ abstract class ApiExchange implements LocalCall.Receiver<Object> {
                 Optional<String> idempotencyKey,
                 Function<Message, Optional<ProblemDetails>> refusal,
                 Executor workers,
-                Executor callThread) {
-            super(connection, client, method, callThread);
+                CallOrigin origin) {
+            super(connection, client, method, origin);
             this.idempotencyKey = idempotencyKey;
             this.refusal = refusal;
             this.workers = workers;

@@ -14,6 +14,7 @@ import io.holdfast.door.NodeMemory;
 import io.holdfast.door.NodeMemory.Counted;
 import io.holdfast.server.error.ApiException;
 import io.holdfast.server.error.StatusMapper;
+import io.holdfast.server.http.ApiExchange.CallOrigin;
 import io.holdfast.server.http.StaticFiles.StaticFile;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientEntry;
@@ -68,6 +69,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -388,30 +390,32 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     private void parseAndStart(HttpHeaders headers, HttpRoute route, byte[] body, QueryStringDecoder uri) {
         Counted<byte[]> waiting = buffers().hold(body, 0); // it counts already, and is dropped with the connection
         String client = ClientEntry.of(client().channel()).key();
-        Executor afterStart = task -> site.largeBodies().execute(client, ApiExchange.class, task);
-        site.largeBodies().execute(client, Integer.highestOneBit(body.length), () -> {
-            try {
-                waiting.take().ifPresent(it -> start(headers, route, parse(route, it, uri), this::run, afterStart));
-            } catch (RuntimeException e) {
-                run(() -> respond(problem(e, route.path())));
-            }
-        });
+        CallOrigin origin = new CallOrigin(
+                attributes(client().channel()), task -> site.largeBodies().execute(client, ApiExchange.class, task));
+        CompletableFuture.runAsync(
+                        () -> waiting.take()
+                                .ifPresent(it -> start(headers, route, parse(route, it, uri), origin, this::run)),
+                        task -> site.largeBodies().execute(client, Integer.highestOneBit(body.length), task))
+                .whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        run(() -> respond(problem(failure, route.path())));
+                    }
+                });
     }
 
     private void start(HttpHeaders headers, HttpRoute route, RequestForm form) {
-        start(headers, route, form, Runnable::run, this::run);
+        start(headers, route, form, CallOrigin.onThreadOf(this, client().channel()), Runnable::run);
     }
 
     /**
-     * Starts a call on the present thread.
+     * Starts a call. Must be called on the thread of its origin.
      *
      * @param connectionThread runs a task on the thread of the connection
-     * @param presentThread runs a task on the present thread, after this method has returned
      */
     private void start(
-            HttpHeaders headers, HttpRoute route, RequestForm form, Executor connectionThread, Executor presentThread) {
+            HttpHeaders headers, HttpRoute route, RequestForm form, CallOrigin origin, Executor connectionThread) {
         Message.Builder message = form.message();
-        ApiExchange started = exchange(client().channel(), headers, route, form, presentThread);
+        ApiExchange started = exchange(client().channel(), headers, route, form, origin);
         FieldDescriptor wait = message.getDescriptorForType().findFieldByName("wait_ms");
         boolean waits = started instanceof HttpEventStream || (wait != null && message.hasField(wait));
         Message request = message.build();
@@ -469,7 +473,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     }
 
     private ApiExchange exchange(
-            Channel client, HttpHeaders headers, HttpRoute route, RequestForm form, Executor callThread) {
+            Channel client, HttpHeaders headers, HttpRoute route, RequestForm form, CallOrigin origin) {
         Message.Builder message = form.message();
         ServerMethodDefinition<?, ?> method =
                 Objects.requireNonNull(site.methods().get(route.rpc().getFullMethodName()));
@@ -489,7 +493,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                 key,
                 form.isStrict() ? StrictAnswers.of(message) : answer -> Optional.empty(),
                 site.workers(),
-                callThread);
+                origin);
     }
 
     private void refuseMethod(FullHttpRequest request, HttpMethod allowed) {
@@ -512,6 +516,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     }
 
     private static @Nullable SSLSession tls(Channel client) {
+        if (!client.eventLoop().inEventLoop()) {
+            // Netty empties the pipeline of a closed connection, which would then look like one without a certificate.
+            throw new IllegalStateException("only the thread of a connection can read its TLS session");
+        }
         SslHandler encryption = client.pipeline().get(SslHandler.class);
         return encryption == null ? null : encryption.engine().getSession();
     }

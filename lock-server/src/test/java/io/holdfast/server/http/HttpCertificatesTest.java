@@ -4,6 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.holdfast.server.access.DoorSecurity;
 import io.holdfast.server.config.ConfigFile;
@@ -20,12 +26,14 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,6 +51,9 @@ class HttpCertificatesTest {
 
     @TempDir
     static Path folder;
+
+    /** For each call, whether it had the TLS session of its client. */
+    private final List<Boolean> hadSession = new CopyOnWriteArrayList<>();
 
     private DoorSecurity security;
     private TestDoor grpc;
@@ -75,9 +86,20 @@ class HttpCertificatesTest {
         grpc = TestDoor.leading(DoorSecurity.plain(security.access()));
         door = HttpDoor.start(
                 new HttpDoor.Options(new HostPort("127.0.0.1", 0), 100, 1 << 20, Duration.ofSeconds(10)),
-                grpc.door.localServices(),
+                grpc.door.localServices().stream()
+                        .map(service -> ServerInterceptors.intercept(service, new SessionRecorder()))
+                        .toList(),
                 new StatusPages(new NodeMetrics(), () -> new Health("n1", true, Optional.of("n1"), List.of(TROUBLE))),
                 security);
+    }
+
+    private final class SessionRecorder implements ServerInterceptor {
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            hadSession.add(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null);
+            return next.startCall(call, headers);
+        }
     }
 
     @AfterEach
@@ -141,7 +163,7 @@ class HttpCertificatesTest {
 
         for (int i = 0; i < 20; i++) {
             SSLContext withoutEarlierSession = client(Optional.of("app"));
-            try (Socket plain = new Socket("127.0.0.1", door.port());
+            try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), door.port());
                     Socket socket = withoutEarlierSession
                             .getSocketFactory()
                             .createSocket(plain, "localhost", door.port(), true)) {
@@ -154,6 +176,30 @@ class HttpCertificatesTest {
                         .isEqualTo("HTTP/1.1 200");
             }
         }
+    }
+
+    @Test
+    void a_large_request_keeps_its_certificate_if_its_client_leaves_while_it_is_parsed() throws Exception {
+        open("");
+        SSLContext tls = client(Optional.of("app"));
+        String body = " ".repeat(900_000) + "{\"owner\": {\"id\": \"A\"}, \"name\": \"a\"}";
+        String rest = "Content-Length: " + body.length() + "\r\n\r\n" + body;
+
+        for (int millis = 0; millis < 30; millis++) {
+            try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), door.port())) {
+                plain.setSoLinger(true, 0); // the end is a reset
+                Socket socket = tls.getSocketFactory().createSocket(plain, "localhost", door.port(), false);
+                socket.getOutputStream()
+                        .write(
+                                ("POST /v1/lock/release HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+                                                + rest)
+                                        .getBytes(UTF_8));
+                Thread.sleep(millis); // varies the moment of the reset
+            }
+        }
+
+        assertThat(send(tls, "POST /v1/lock/release", rest)).startsWith("HTTP/1.1 200 ");
+        assertThat(hadSession).containsOnly(true);
     }
 
     @Test
