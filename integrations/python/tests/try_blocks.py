@@ -100,7 +100,6 @@ GET_NONE = [
     "if not held:\n if not todo: log.info(held.token)\n return\nawait work()",
     "if is_ours(held): await work()",
     "await job.run(held)",
-    "return await other(1) if held else await other(2)",
     "if not held: return\n" + "".join(f"v{i} = None\nif todo: v{i} = await work()\n" for i in range(16)),
     "async with is_leader() as leads:\n if leads: await work()",
     "async with session() as it:\n if await it.enter_async_context(locks.try_lock('a')): await work()\nawait other()",
@@ -111,6 +110,9 @@ if sys.version_info >= (3, 10):
         "match held:\n case aio.Held(): await work()\n case _: await other()",
     ]
 GET_NONE_AND_A_WARNING = [
+    "return await other(1) if held else await other(2)",
+    "for _ in 'ab':\n if todo and held: await work()\n await other()",
+    "try:\n len(todo)\n if held: await work()\nexcept KeyError: await other()\nfinally:\n if held: await work()",
     "if not todo: return await other()\nif not held: return\nawait work()",
     "if not todo: await other()\nelif held: await work()",
     "for _ in todo:\n if held: await work()\n await other()",
@@ -222,11 +224,13 @@ PLAIN = [
     "return await work() if held else await other()",
     "return dict(result=await work()) if held else dict(result='cached')",
     "return await work() if held else count or 'cached'",
+    "if held: await work(count or 2)",
 ]
 NOT_PLAIN = [
     "await save('a', held)",
     "await run_if('a', held)",
     "if held: await other()\nawait work()",
+    "return await work(held.token) if held and todo else await work()",
     "async with is_leader() as leads:\n if leads: await work()",
 ]
 # These would get None without the handler, which can be meant for another lock.
@@ -234,6 +238,7 @@ NOT_PLAIN_WITH_A_WARNING = [
     "log.info('trying')\nif held: await work()",
     "if held: await work()\nlog.info('done')",
     "if held and todo: await work()",
+    "return await work() if held and todo else 'nothing'",
     "try:\n if held: await work()\nfinally: pass",
 ]
 CATCHING = [

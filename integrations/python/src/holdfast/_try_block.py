@@ -165,7 +165,7 @@ def _judge_block(code: CodeType, offset: int, stacks: frozenset[str], values: _V
     guards_work = (bool(holding.calls - without.calls) or without.stores_test) and not without.fails_at_none
     acts_on_test = guards_work or bool(without.calls - holding.calls)  # a call such as `abort(409)` need not return
     if not lines and _is_plain(steps, start, without, holding):
-        return _Verdict(gets_none=True, is_plain=True)
+        return verdict._replace(gets_none=True, is_plain=True)
     if verdict.shares_work:
         return verdict._replace(gets_none=acts_on_test and not without.awaits_before_test)
     return verdict._replace(gets_none=without.has_tested or only_stores)
@@ -179,14 +179,14 @@ def _is_plain(steps: list[Step], start: int, without: _Path, holding: _Path) -> 
     """Recognizes the forms for which version 0.4.0 gives None."""
     test = next((i for i in range(start + 1, len(steps)) if steps[i].target is not None), start)
     before, both = steps[start + 1 : test], without.visited & holding.visited
-    line = [i for i in without.visited | holding.visited if i > test and steps[i].line == steps[test].line]
-    # In `a if held else b or c`, the second jump is no part of the test.
-    has_else = any(steps[i].name.startswith("LOAD_") for i in without.visited.intersection(line))
+    # The second jump of `if held and other:` can lead to where None leads. That of `work(a or b)` cannot.
+    jumps = [i for i in holding.visited if i > test and steps[i].line == steps[test].line and "_IF_" in steps[i].name]
+    is_compound = any({steps[i].target, i + 1} & {steps[test].target, *without.visited} for i in jumps)
     return (
         test in without.tests
         and not without.working & holding.working
         and not any(it.name.startswith(("STORE_", "POP_TOP", "NOP", "SETUP_", "WITH")) for it in before)
-        and (has_else or not any("_IF_" in steps[i].name for i in line))
+        and not is_compound
         and not any(steps[i].name.startswith((*_LOADS, *_CALLS)) for i in both if i > test)
     )
 
@@ -211,8 +211,8 @@ class _State(NamedTuple):
     """The top of the stack. The values below it are unknown."""
     variables: frozenset[tuple[str, _Known]] = frozenset()
     """Also attributes, with names such as `self.is_leader`."""
-    first: str = ""
-    """What the block has done first on its way here: "test" for a test of the value, or "await" for awaited work."""
+    first: int | None = None
+    """The first step on the way here that has tested the value or awaited work."""
 
     def top(self, count: int) -> tuple[Any, ...]:
         return (("",) * count + self.stack)[len(self.stack) :]
@@ -250,7 +250,8 @@ class _Path:
         self._results: set[Any] = set()
         self._testing: set[int] = set()
         """The steps that look at the value."""
-        self.awaits_before_test = False
+        self._before_test: set[int] = set()
+        """The values of `_State.first` with which a test was reached."""
         self.stores_test = self.fails_at_none = self.is_refused = False
         todo, seen = [start], set()
         while todo and not self.is_refused:
@@ -263,6 +264,11 @@ class _Path:
     @property
     def has_tested(self) -> bool:
         return bool(self._testing)
+
+    @property
+    def awaits_before_test(self) -> bool:
+        """Whether awaited work comes before all tests, both in the code and on a way through it."""
+        return any(it < min(self._testing) for it in self._before_test)
 
     def result(self) -> Any:
         first = next(iter(self._results), None)
@@ -283,12 +289,13 @@ class _Path:
             self.working.add(state.step)
         if step.handler is not None and self._block.depth(state.step) and self._can_fail(state, step, subject):
             states.append(state._replace(step=step.handler, stack=()))
-        if state.step in self._testing:
-            self.awaits_before_test |= state.first == "await"
-            return [it._replace(first="test") for it in states]
+        if state.first is not None:
+            self._before_test.update([state.first] * (state.step in self._testing))
+            return states
         names = step.name, self._block.steps[min(state.step + 1, len(self._block.steps) - 1)].name
         is_awaited = "GET_AWAITABLE" in names and "WITH" not in names and not subject.endswith(_PREPARATIONS)
-        return [it._replace(first="await") for it in states] if is_work and is_awaited and not state.first else states
+        is_first = state.step in self._testing or (is_work and is_awaited)
+        return [it._replace(first=state.step) for it in states] if is_first else states
 
     def _can_fail(self, state: _State, step: Step, subject: str) -> bool:
         """Assumes that a line for the log does not fail."""
