@@ -28,7 +28,7 @@ _CALLS = "CALL", "GET_AWAITABLE", "GET_ANEXT", "WITH"
 _NO_RESULT = "POP_", "JUMP", "NOP", "RESUME", "SETUP_"
 _MOVES = *_NO_RESULT, *_LOADS, *_STORES, "STORE_ATTR", "LOAD_CONST", "COPY", "SWAP", "ROT_"
 _CAN_FAIL = *_CALLS, "BINARY_", "LOAD_ATTR", "RAISE_", "RERAISE", "UNPACK_", "FOR_ITER"
-_PREPARATIONS = "sleep", ".enter_async_context"
+_HARMLESS_AWAITS = "sleep", ".enter_async_context"
 _CONVERSIONS = "str", "repr", "int"
 _LOGGING = re.compile(
     r"print|(.*[._])?log(ger|ging)?\.a?(debug|info|warn(ing)?|error|exception|critical|log|getLogger|bind)",
@@ -146,7 +146,7 @@ def _judge_block(code: CodeType, offset: int, stacks: frozenset[str], values: _V
     block = Block(steps, own[-1] if own else None)
     if not own or block.depth(start) is None:
         return _Verdict()  # the lock would outlive the function, whose caller is unknown
-    without, holding = (_follow(block, _State(start, (it,)), helpers) for it in values)
+    without, holding = (_path_of(block, _State(start, (it,)), helpers) for it in values)
     if without.is_refused or holding.is_refused:
         return _Verdict()
     shared = without.work & holding.work
@@ -179,12 +179,12 @@ def _is_plain(steps: list[Step], start: int, without: _Path, holding: _Path) -> 
     """Recognizes the forms for which version 0.4.0 gives None."""
     test = next((i for i in range(start + 1, len(steps)) if steps[i].target is not None), start)
     before, both = steps[start + 1 : test], without.visited & holding.visited
-    # The second jump of `if held and other:` can lead to where None leads. That of `work(a or b)` cannot.
+    # In `if held and other:`, the second jump can reach the branch for None. In `work(a or b)`, it cannot.
     jumps = [i for i in holding.visited if i > test and steps[i].line == steps[test].line and "_IF_" in steps[i].name]
     is_compound = any({steps[i].target, i + 1} & {steps[test].target, *without.visited} for i in jumps)
     return (
         test in without.tests
-        and not without.working & holding.working
+        and not without.work_steps & holding.work_steps
         and not any(it.name.startswith(("STORE_", "POP_TOP", "NOP", "SETUP_", "WITH")) for it in before)
         and not is_compound
         and not any(steps[i].name.startswith((*_LOADS, *_CALLS)) for i in both if i > test)
@@ -195,12 +195,12 @@ def _is_plain(steps: list[Step], start: int, without: _Path, holding: _Path) -> 
 def _judge_helper(code: CodeType, parameter: str) -> tuple[_Path, _Path] | None:
     """Returns the paths of a function that tests its parameter, and does no work for None."""
     block = Block(steps_of(code), None)
-    without, holding = (_follow(block, _State(0, variables=frozenset({(parameter, it)})), ()) for it in _LOCK)
+    without, holding = (_path_of(block, _State(0, variables=frozenset({(parameter, it)})), ()) for it in _LOCK)
     return (without, holding) if without.has_tested and not without.work and not without.is_refused else None
 
 
-def _follow(block: Block, start: _State, helpers: _Helpers) -> _Path:
-    """Each variable with None, True or False can double the states. If there are too many, their values are unknown."""
+def _path_of(block: Block, start: _State, helpers: _Helpers) -> _Path:
+    """Follows a block, again without the values of its variables if they cause too many states."""
     path = _Path(block, start, helpers, knows_constants=True)
     return _Path(block, start, helpers, knows_constants=False) if path.is_refused else path
 
@@ -243,7 +243,7 @@ class _Path:
         """The calls and awaits, except those for the log."""
         self.work: set[tuple[int, str]] = set()
         """The calls, and the changes of objects that outlive the function."""
-        self.working: set[int] = set()
+        self.work_steps: set[int] = set()
         """The steps that do such work."""
         self.receivers: set[str] = set()
         self.yields: set[tuple[int, Any]] = set()
@@ -286,14 +286,14 @@ class _Path:
             key = step.line, f"{step.name} {subject}"
             self.work.add(key)
             self.calls.update([key] * (step.name in _CALLS))
-            self.working.add(state.step)
+            self.work_steps.add(state.step)
         if step.handler is not None and self._block.depth(state.step) and self._can_fail(state, step, subject):
             states.append(state._replace(step=step.handler, stack=()))
         if state.first is not None:
             self._before_test.update([state.first] * (state.step in self._testing))
             return states
         names = step.name, self._block.steps[min(state.step + 1, len(self._block.steps) - 1)].name
-        is_awaited = "GET_AWAITABLE" in names and "WITH" not in names and not subject.endswith(_PREPARATIONS)
+        is_awaited = "GET_AWAITABLE" in names and "WITH" not in names and not subject.endswith(_HARMLESS_AWAITS)
         is_first = state.step in self._testing or (is_work and is_awaited)
         return [it._replace(first=state.step) for it in states] if is_first else states
 
