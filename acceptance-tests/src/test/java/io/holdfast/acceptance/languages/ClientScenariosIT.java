@@ -346,11 +346,13 @@ class ClientScenariosIT {
 
     @Test
     void all_clients_renew_a_lock_although_the_renewal_of_another_one_is_refused() throws Exception {
-        try (HoldfastClient operator = connect(otherCluster)) {
+        // The first token makes a cluster refuse all clients without one.
+        try (RealCluster withTokens = startCluster(1);
+                HoldfastClient operator = connect(withTokens)) {
             AccessAdmin access = operator.admin().access();
             PermissionInfo kept = PermissionInfo.parse("acquire=kept");
             access.setPermissions("shop", List.of(kept, PermissionInfo.parse("acquire=refused")));
-            Map<String, String> settings = settings(otherCluster.nodes(), 60);
+            Map<String, String> settings = settings(withTokens.nodes(), 60);
             settings.put("HOLDFAST_ACCESS_TOKEN", access.addToken("shop"));
             List<Driver> all = allClients(settings);
             all(all, "lock refused* ttl=15", TOKEN);
