@@ -40,11 +40,12 @@ import picocli.CommandLine.Option;
                     + " docs/operators/performance.md describes the workloads.",
             "No other programs should run at the same time. DIR gets results.jsonl, summary.jsonl, tables.md and plots. The"
                     + " summary includes earlier rounds in DIR, so a long comparison can be made in parts.",
-            "With -o json: system, workload (W1 to W13), clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
+            "With -o json: system, workload (W1 to W14), clients, rounds, then medians (pairsPerSecond, p50Ms, p99Ms …), each also with"
                     + " Least and Most if there were several rounds.",
             "",
             "Examples:",
             "  holdfast-bench compare --quick",
+            "  holdfast-bench compare --round-trip 40 --workloads random-arrivals,one-lock --rate 30",
             "  holdfast-bench compare --systems holdfast,etcd --workloads distinct-names --clients 64,256 --rounds 5",
             "  holdfast-bench compare --systems holdfast --workloads growth --rounds 1",
             "  holdfast-bench compare --systems holdfast,holdfast@../other,holdfast+snapshot.changes=50000"
@@ -52,6 +53,7 @@ import picocli.CommandLine.Option;
 final class CompareCommand implements Callable<Integer> {
     private static final int LINE_MILLIS = 30_000;
     private static final int LINE_LENGTH = 100;
+    private static final int MAX_ROUND_TRIP_MILLIS = 1_000;
 
     private static final List<BenchWorkload> QUICK_WORKLOADS =
             List.of(BenchWorkload.DISTINCT_NAMES, BenchWorkload.ONE_LOCK, BenchWorkload.EXPIRY);
@@ -78,7 +80,7 @@ final class CompareCommand implements Callable<Integer> {
             names = "--workloads",
             split = ",",
             description =
-                    "The workloads, by name or as W1 to W13: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
+                    "The workloads, by name or as W1 to W14: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
     private List<BenchWorkload> workloads = List.of(
             BenchWorkload.DISTINCT_NAMES,
             BenchWorkload.ONE_LOCK,
@@ -141,8 +143,16 @@ final class CompareCommand implements Callable<Integer> {
             names = "--rate",
             defaultValue = "100",
             description =
-                    "Locks acquired and released per second in fixed-rate, crowded-ports, cold-start and waiters (default: ${DEFAULT-VALUE}).")
+                    "Locks acquired and released per second in fixed-rate, random-arrivals, crowded-ports, cold-start and waiters (default: ${DEFAULT-VALUE}).")
     private int rate;
+
+    @Option(
+            names = "--round-trip",
+            paramLabel = "MS",
+            description =
+                    "Round trip between any two servers, and between them and the callers: 0 to 1000 ms (default: 0)."
+                            + " Times are then also shown as multiples of it (p50Trips …). Needs Linux, Python 3, and access to /dev/net/tun.")
+    private int roundTripMillis;
 
     @Option(
             names = "--out",
@@ -163,6 +173,11 @@ final class CompareCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (roundTripMillis < 0 || roundTripMillis > MAX_ROUND_TRIP_MILLIS) {
+            System.err.println("holdfast-bench: --round-trip is " + roundTripMillis + ", but must be 0 to "
+                    + MAX_ROUND_TRIP_MILLIS);
+            return 2;
+        }
         List<SystemChoice> present = present();
         Path results = Files.createDirectories(out).resolve("results.jsonl");
         int steps = (isQuick ? 1 : rounds) * present.size();
@@ -212,17 +227,25 @@ final class CompareCommand implements Callable<Integer> {
 
     /** Runs one round of one lock service in its own process. If it fails, the results until then are kept. */
     private boolean measure(SystemChoice system, Path results) throws IOException, InterruptedException {
-        List<String> line = Servers.javaCommand(
+        List<String> line = new ArrayList<>();
+        if (roundTripMillis > 0) {
+            Path delay = Path.of(System.getProperty("holdfast.home", ""), "build-tools", "with-delay.py");
+            line.addAll(List.of(delay.toString(), Integer.toString(roundTripMillis)));
+        }
+        line.addAll(Servers.javaCommand(
                 "-Xmx2g",
                 "-Dholdfast.home=" + System.getProperty("holdfast.home", ""),
                 BenchMain.class.getName(),
                 "measure",
-                JsonLines.write(plan(system)));
+                JsonLines.write(plan(system))));
         Process process = new ProcessBuilder(line)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         for (String result : process.inputReader().lines().toList()) {
-            Files.writeString(results, result + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            String stored = roundTripMillis == 0
+                    ? result
+                    : JsonLines.write(JsonLines.read(result, BenchResult.class).withRoundTrip(roundTripMillis));
+            Files.writeString(results, stored + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         }
         int code = process.waitFor();
         if (code != 0) {

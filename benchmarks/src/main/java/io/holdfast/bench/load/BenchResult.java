@@ -17,4 +17,19 @@ public record BenchResult(String system, String workload, int clients, Map<Strin
     public BenchResult {
         values = Collections.unmodifiableMap(new LinkedHashMap<>(values));
     }
+
+    /**
+     * {@return this result of a network with a round trip} The name of the lock service shows it, so that other results
+     * are not taken for further rounds. Each time is also given as a multiple of the round trip.
+     */
+    public BenchResult withRoundTrip(int millis) {
+        Map<String, Double> all = new LinkedHashMap<>();
+        values.forEach((figure, value) -> {
+            all.put(figure, value);
+            if (figure.endsWith("Ms")) {
+                all.put(figure.substring(0, figure.length() - "Ms".length()) + "Trips", value / millis);
+            }
+        });
+        return new BenchResult(system + " at " + millis + " ms", workload, clients, all);
+    }
 }

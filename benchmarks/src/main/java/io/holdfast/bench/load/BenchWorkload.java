@@ -33,7 +33,9 @@ public enum BenchWorkload {
     /** A fixed rate without a warm-up, beside leases that must not be lost. */
     COLD_START("W12", "fixed rate without a warm-up", LockSystem.Leases.class),
     /** A fixed rate beside callers that wait for another lock. */
-    WAITERS("W13", "fixed rate beside waiting callers", LockSystem.Filling.class);
+    WAITERS("W13", "fixed rate beside waiting callers", LockSystem.Filling.class),
+    /** Requests are sent at random times, as those of independent programs are. */
+    RANDOM_ARRIVALS("W14", "open loop with random arrivals", LockSystem.class);
 
     private final String id;
     private final String title;

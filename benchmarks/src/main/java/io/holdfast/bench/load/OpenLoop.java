@@ -6,13 +6,12 @@ import io.holdfast.bench.system.LockSystem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.ConcurrentHistogram;
 
 /**
- * Sends requests at a fixed rate, even if earlier requests have no answer yet.
+ * Sends requests at planned times, even if earlier requests have no answer yet.
  *
  * <p>Latencies are measured from the planned time of a request. So if a service stops for a second, all requests of
  * this second have a high latency.
@@ -22,14 +21,18 @@ final class OpenLoop {
     private static final int DIGITS = 3;
 
     private final LockSystem system;
-    private final long periodNanos;
+    private final Arrivals arrivals;
     private final ConcurrentHistogram latencies = new ConcurrentHistogram(ClosedLoop.LONGEST_NANOS, DIGITS);
     private final LongAdder errors = new LongAdder();
-    private final AtomicLong next = new AtomicLong();
 
+    /** Prepares requests at a fixed rate. */
     OpenLoop(LockSystem system, int rate) {
+        this(system, Arrivals.fixed(rate));
+    }
+
+    OpenLoop(LockSystem system, Arrivals arrivals) {
         this.system = system;
-        this.periodNanos = TimeUnit.SECONDS.toNanos(1) / rate;
+        this.arrivals = arrivals;
     }
 
     /**
@@ -60,8 +63,8 @@ final class OpenLoop {
 
     private void serve(BenchCaller caller, long began, long countFrom, long end) {
         while (true) {
-            long number = next.getAndIncrement();
-            long due = began + number * periodNanos;
+            Arrivals.Arrival next = arrivals.next();
+            long due = began + next.nanos();
             if (due - end >= 0) {
                 return;
             }
@@ -69,7 +72,7 @@ final class OpenLoop {
                 LockSupport.parkNanos(due - System.nanoTime());
             }
             try {
-                String name = "w6/" + number;
+                String name = next.name();
                 Object hold = caller.acquire(name);
                 if (due - countFrom >= 0) {
                     latencies.recordValue(System.nanoTime() - due);

@@ -80,6 +80,7 @@ public final class WorkloadRun {
             case OVERLOAD -> overload((LockSystem.Leases) system);
             case CROWDED_PORTS -> crowdedPorts((LockSystem.Crowded) system);
             case COLD_START -> coldStart((LockSystem.Leases) system);
+            case RANDOM_ARRIVALS -> randomArrivals();
             case WAITERS -> waitingCallers((LockSystem.Filling) system);
         }
     }
@@ -105,6 +106,10 @@ public final class WorkloadRun {
             EntryMeter entries = new EntryMeter(system);
             LoadInterval interval = loop.measure(sizes.seconds());
             Map<String, Double> figures = interval.figures("pairsPerSecond");
+            double pairsPerSecond = figures.getOrDefault("pairsPerSecond", 0.0);
+            if (pairsPerSecond > 0) {
+                figures.put("handOffMs", 1_000 / pairsPerSecond);
+            }
             figures.put("unfairness", interval.unfairness());
             entries.addTo(figures, interval);
             tell(BenchWorkload.ONE_LOCK, HOT_CLIENTS, figures);
@@ -186,6 +191,14 @@ public final class WorkloadRun {
         Map<String, Double> figures = interval.figures("pairsPerSecond");
         figures.put("p999Ms", interval.millis(99.9));
         tell(BenchWorkload.FIXED_RATE, sizes.rate(), figures);
+    }
+
+    private void randomArrivals() throws Exception {
+        int warmSeconds = sizes.warmSeconds() / (isWarm ? 3 : 1);
+        isWarm = true;
+        LoadInterval interval =
+                new OpenLoop(system, Arrivals.random(sizes.rate())).run(warmSeconds, sizes.seconds(), onMeasure);
+        tell(BenchWorkload.RANDOM_ARRIVALS, sizes.rate(), interval.figures("pairsPerSecond"));
     }
 
     /** Measures a warm service, and then the first seconds of a new one. The callers' process is warm for both. */

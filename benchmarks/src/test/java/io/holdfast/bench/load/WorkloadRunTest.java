@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +51,30 @@ class WorkloadRunTest {
         assertThat(result.values().get("pairsPerSecond")).isEqualTo(200);
         assertThat(result.values().get("p99Ms")).isGreaterThan(400);
         assertThat(result.values().get("maxMs")).isGreaterThan(450);
+    }
+
+    @Test
+    void random_arrivals_have_the_rate_on_average_and_gaps_of_many_lengths() throws Exception {
+        Arrivals arrivals = Arrivals.random(100);
+        long[] times =
+                LongStream.generate(() -> arrivals.next().nanos()).limit(10_001).toArray();
+        long shortGaps = IntStream.range(1, times.length)
+                .filter(i -> times[i] - times[i - 1] < 1_000_000)
+                .count();
+
+        assertThat(times[10_000] / 1e9).isBetween(95.0, 105.0);
+        assertThat(shortGaps).as("1 - e^-0.1 of them").isBetween(850L, 1_050L);
+        assertThat(run(new FakeLocks(0), BenchWorkload.RANDOM_ARRIVALS).values().get("pairsPerSecond"))
+                .isBetween(150.0, 250.0);
+    }
+
+    @Test
+    void times_are_also_given_as_multiples_of_a_round_trip() {
+        BenchResult result = new BenchResult("etcd", "W14", 30, Map.of("p50Ms", 100.0, "errors", 0.0));
+
+        assertThat(result.withRoundTrip(40))
+                .isEqualTo(new BenchResult(
+                        "etcd at 40 ms", "W14", 30, Map.of("p50Ms", 100.0, "p50Trips", 2.5, "errors", 0.0)));
     }
 
     @Test
