@@ -17,6 +17,8 @@ CONSTANTS
     MaxResizes,      \* the number of changes of the members
     OnlyNewReplies,  \* TRUE: a reply counts if its request was sent after the read arrived.
                      \* FALSE: a mistake. Each reply of the leader's term counts.
+    WaitsForApply,   \* TRUE: a read waits until the entries that were in flight before it are applied.
+                     \* FALSE: a mistake. It only waits for its round.
     TestsAgain,      \* TRUE: a round also tests its majority when the members change, and periodically.
                      \* FALSE: a mistake. It tests its majority only at its start and when a reply arrives.
     DropsOverdue,    \* TRUE: a round that is overdue is dropped, and its read fails.
@@ -27,17 +29,19 @@ VARIABLES
     leads,        \* the nodes that consider themselves leader of their term
     changes,      \* the number of changes that any client can know of
     applied,      \* applied[n]: the number of changes in the state of the leader n
+    logged,       \* logged[n]: the same with the changes that n has committed but not applied yet
     committed,    \* the latest committed configuration
     uncommitted,  \* the later configurations that can be in the log of a candidate
     config,       \* config[n]: the latest configuration in the log of the leader n, which it uses at once
     round,        \* round[n]: the number of the latest round of heartbeats of n
     reading,      \* reading[n]: the changes that the waiting read must show; -1 if there is none
+    awaits,       \* awaits[n]: the round of that read, and the changes that n had logged when it arrived
     idle,         \* the leaders whose rounds wait for a reply before they test their majority again
     requests,     \* all heartbeats that were ever sent
     replies       \* all replies that were ever sent
 
 configs == <<committed, uncommitted, config>>
-vars == <<term, leads, changes, applied, configs, round, reading, idle, requests, replies>>
+vars == <<term, leads, changes, applied, logged, configs, round, reading, awaits, idle, requests, replies>>
 
 (* A configuration is joint while its old members differ from its new      *)
 (* ones. Each decision then needs a majority of both.                      *)
@@ -53,6 +57,8 @@ Init ==
     /\ leads = {}
     /\ changes = 0
     /\ applied = [n \in Node |-> 0]
+    /\ logged = [n \in Node |-> 0]
+    /\ awaits = [n \in Node |-> [round |-> 0, changes |-> 0]]
     /\ committed \in {Config(first, first, 0) : first \in IF MaxResizes = 0 THEN {Node} ELSE Clusters}
     /\ uncommitted = {}
     /\ config = [n \in Node |-> committed]
@@ -77,8 +83,9 @@ Elect(n) ==
         /\ \A v \in voters : term[v] < t
         /\ Learn(voters, t, {n})
         /\ applied' = [applied EXCEPT ![n] = changes]
+        /\ logged' = [logged EXCEPT ![n] = changes]
         /\ config' = [config EXCEPT ![n] = c]
-        /\ UNCHANGED <<changes, committed, uncommitted, round, idle, requests, replies>>
+        /\ UNCHANGED <<changes, committed, uncommitted, round, awaits, idle, requests, replies>>
 
 (* A quorum stores the log of the leader n, which commits it. Afterwards   *)
 (* no node can be elected with the uncommitted entries of another leader.  *)
@@ -90,13 +97,19 @@ Commit(n) ==
         /\ committed' = config[n]
         /\ uncommitted' = {}
 
-(* The leader n commits and applies a change. None is in flight during a   *)
-(* round.                                                                  *)
+(* The leader n commits a change, also during a round. A follower can      *)
+(* apply and answer it before n has applied it.                            *)
 Change(n) ==
-    /\ reading[n] = -1 /\ changes < MaxChanges /\ Commit(n)
+    /\ changes < MaxChanges /\ Commit(n)
     /\ changes' = changes + 1
-    /\ applied' = [applied EXCEPT ![n] = changes + 1]
-    /\ UNCHANGED <<config, round, idle, requests, replies>>
+    /\ logged' = [logged EXCEPT ![n] = changes + 1]
+    /\ UNCHANGED <<applied, config, round, awaits, idle, requests, replies>>
+
+Apply(n) ==
+    /\ n \in leads /\ applied[n] < logged[n]
+    /\ applied' = [applied EXCEPT ![n] = @ + 1]
+    /\ idle' = idle \ {n}
+    /\ UNCHANGED <<term, leads, changes, logged, configs, round, reading, awaits, requests, replies>>
 
 (* The leader n appends a joint configuration with any new members, or the *)
 (* final one after it. That can happen during a round, and the leader      *)
@@ -110,20 +123,23 @@ AppendMembers(n) ==
         /\ n \in leads /\ c = committed
         /\ config' = [config EXCEPT ![n] = appended]
         /\ uncommitted' = uncommitted \cup {appended}
-        /\ UNCHANGED <<term, leads, changes, applied, committed, round, reading, idle, requests, replies>>
+        /\ UNCHANGED <<term, leads, changes, applied, logged, committed, round, reading, idle, requests, replies, awaits>>
 
 CommitMembers(n) ==
     /\ config[n] # committed /\ Commit(n)
-    /\ UNCHANGED <<changes, applied, config, round, idle, requests, replies>>
+    /\ UNCHANGED <<changes, applied, logged, config, round, idle, requests, replies, awaits>>
 
-(* A read arrives at n, which starts a round. *)
+(* A read arrives at n, which starts a round. Several rounds can be open.  *)
+(* The model follows the read of the oldest one.                           *)
 StartRead(n) ==
-    /\ n \in leads /\ reading[n] = -1 /\ round[n] < MaxRounds
+    /\ n \in leads /\ round[n] < MaxRounds
     /\ round' = [round EXCEPT ![n] = @ + 1]
-    /\ reading' = [reading EXCEPT ![n] = changes]
+    /\ IF reading[n] # -1 THEN UNCHANGED <<reading, awaits>>
+       ELSE /\ reading' = [reading EXCEPT ![n] = changes]
+            /\ awaits' = [awaits EXCEPT ![n] = [round |-> round[n] + 1, changes |-> logged[n]]]
     /\ idle' = idle \ {n}
     /\ requests' = requests \cup {[leader |-> n, term |-> term[n], round |-> round[n] + 1]}
-    /\ UNCHANGED <<term, leads, changes, applied, configs, replies>>
+    /\ UNCHANGED <<term, leads, changes, applied, logged, configs, replies>>
 
 (* Node n accepts a heartbeat of the leader l, which can be late. *)
 Accept(n, l) ==
@@ -133,38 +149,39 @@ Accept(n, l) ==
         /\ Learn({n}, request.term, {})
         /\ replies' = replies \cup {[from |-> n, to |-> request]}
         /\ idle' = idle \ {l}
-        /\ UNCHANGED <<changes, applied, configs, round, requests>>
+        /\ UNCHANGED <<changes, applied, logged, configs, round, requests, awaits>>
 
 (* Node n refuses a heartbeat of the leader l, because it knows a later    *)
 (* term.                                                                   *)
 Refuse(n, l) ==
     /\ reading[l] # -1 /\ term[n] > term[l]
     /\ Learn({l}, term[n], {})
-    /\ UNCHANGED <<changes, applied, configs, round, idle, requests, replies>>
+    /\ UNCHANGED <<changes, applied, logged, configs, round, idle, requests, replies, awaits>>
 
 (* Whether the leader n may answer its read, with its present members.     *)
 (* Replies can arrive late.                                                *)
 IsConfirmed(n) ==
     LET counted == {r \in replies : /\ r.to.leader = n /\ r.to.term = term[n]
-                                    /\ OnlyNewReplies => r.to.round = round[n]}
-    IN reading[n] # -1 /\ IsQuorum({n} \cup {r.from : r \in counted}, config[n])
+                                    /\ OnlyNewReplies => r.to.round >= awaits[n].round}
+    IN /\ reading[n] # -1 /\ IsQuorum({n} \cup {r.from : r \in counted}, config[n])
+       /\ WaitsForApply => applied[n] >= awaits[n].changes
 
 (* The round of n tests its majority, and answers the read if it has one. *)
 Test(n) ==
     /\ reading[n] # -1 /\ n \notin idle
     /\ reading' = [reading EXCEPT ![n] = IF IsConfirmed(n) THEN -1 ELSE @]
     /\ idle' = IF IsConfirmed(n) \/ TestsAgain THEN idle ELSE idle \cup {n}
-    /\ UNCHANGED <<term, leads, changes, applied, configs, round, requests, replies>>
+    /\ UNCHANGED <<term, leads, changes, applied, logged, configs, round, requests, replies, awaits>>
 
 (* The round of n is overdue. Its read fails, and the client retries it. *)
 Drop(n) ==
     /\ DropsOverdue /\ reading[n] # -1
     /\ reading' = [reading EXCEPT ![n] = -1]
-    /\ UNCHANGED <<term, leads, changes, applied, configs, round, idle, requests, replies>>
+    /\ UNCHANGED <<term, leads, changes, applied, logged, configs, round, idle, requests, replies, awaits>>
 
 Next ==
     \E n \in Node :
-        \/ Elect(n) \/ Change(n) \/ AppendMembers(n) \/ CommitMembers(n)
+        \/ Elect(n) \/ Change(n) \/ Apply(n) \/ AppendMembers(n) \/ CommitMembers(n)
         \/ StartRead(n) \/ Test(n) \/ Drop(n)
         \/ \E l \in Node : Accept(n, l) \/ Refuse(n, l)
 
@@ -175,7 +192,7 @@ Spec == Init /\ [][Next]_vars
 FairSpec ==
     /\ Spec
     /\ \A l \in Node :
-        /\ WF_vars(Test(l) \/ Drop(l))
+        /\ WF_vars(Apply(l) \/ Test(l) \/ Drop(l))
         /\ WF_vars(MembersReply /\ \E n \in Members(config[l]) : Accept(n, l) \/ Refuse(n, l))
 
 -----------------------------------------------------------------------------
