@@ -26,6 +26,8 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
     private @Nullable Object request;
     private ServerCall.@Nullable Listener<Q> handler;
     private boolean isClosed;
+    private boolean isRecorded;
+    private boolean hasClientLeft;
 
     /** Why a message was held back. No later one is sent, and {@link #recheck} ends the call. */
     private @Nullable RuntimeException withdrawal;
@@ -78,8 +80,21 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
         return caller;
     }
 
+    /** Reports that the client has cancelled the call or disconnected. Its request can still take effect. */
+    synchronized void clientLeft() {
+        if (rule.isAudited() && request != null && !isRecorded) {
+            record(
+                    Status.CANCELLED.withDescription("the client left before the answer; the request can take effect"),
+                    ErrorReason.OUTCOME_UNKNOWN);
+            hasClientLeft = true;
+        }
+    }
+
     private void record(Status status, ErrorReason reason) {
-        access.audit().record(caller, getAttributes(), getMethodDescriptor(), request, status, reason);
+        if (!hasClientLeft) {
+            isRecorded = true;
+            access.audit().record(caller, getAttributes(), getMethodDescriptor(), request, status, reason);
+        }
     }
 
     private Caller identifyAgain() {

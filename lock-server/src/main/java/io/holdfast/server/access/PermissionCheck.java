@@ -115,6 +115,7 @@ final class PermissionCheck implements ServerInterceptor {
             @Override
             public void onCancel() {
                 access.ended(checked);
+                checked.clientLeft();
                 super.onCancel();
             }
 
