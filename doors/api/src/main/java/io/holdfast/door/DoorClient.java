@@ -75,9 +75,14 @@ public interface DoorClient {
      *
      * @param command as for {@link #submit}
      * @param isLinearizable whether the state must contain everything that any node has answered before this call
+     * @param requestClass says whether the limit of requests per second applies
      * @param reply as for {@link #submit}
      */
-    void read(Function<DoorCaller, Bytes> command, boolean isLinearizable, CompletableFuture<Bytes> reply);
+    void read(
+            Function<DoorCaller, Bytes> command,
+            boolean isLinearizable,
+            RequestClass requestClass,
+            CompletableFuture<Bytes> reply);
 
     /**
      * Delivers the replies to all later commands on the thread of {@link OpenDoor#onMessage}, in log order with the

@@ -8,6 +8,9 @@ public enum RequestClass {
     /** Returns a lock or keeps a place in a queue. It waits like any other request, but has no rate limit. */
     RELEASE,
 
+    /** The second attempt to answer a request that the rate limit has counted already. */
+    COUNTED,
+
     OTHER;
 
     /** {@return whether the limit of requests per second applies} A client at its limit must not lose its locks. */

@@ -76,5 +76,8 @@ public final class FeatureLevel {
     /** From this feature level on, a follower tells the leader which connection has sent the commands of a door. */
     public static final int FORWARDED_CLIENTS = 10;
 
+    /** From this feature level on, an empty container of ZooKeeper stays for 25 s instead of 5 s. */
+    public static final int LASTING_CONTAINERS = 10;
+
     private FeatureLevel() {}
 }

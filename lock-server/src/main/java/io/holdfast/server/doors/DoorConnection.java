@@ -247,10 +247,14 @@ final class DoorConnection implements DoorClient {
     }
 
     @Override
-    public void read(Function<DoorCaller, Bytes> command, boolean isLinearizable, CompletableFuture<Bytes> reply) {
+    public void read(
+            Function<DoorCaller, Bytes> command,
+            boolean isLinearizable,
+            RequestClass requestClass,
+            CompletableFuture<Bytes> reply) {
         ifAllowed(
                 command,
-                RequestClass.OTHER,
+                requestClass,
                 reply,
                 (encoded, admission) -> reads.add(encoded, admission, isLinearizable, reply));
     }

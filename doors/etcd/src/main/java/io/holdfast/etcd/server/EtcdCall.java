@@ -409,7 +409,7 @@ final class EtcdCall {
         if (source == Source.LOG) {
             client.submit(caller -> encode(built, caller), requestClass, answer);
         } else {
-            client.read(caller -> encode(built, caller), source == Source.CURRENT_STATE, answer);
+            client.read(caller -> encode(built, caller), source == Source.CURRENT_STATE, RequestClass.OTHER, answer);
         }
     }
 

@@ -304,7 +304,11 @@ final class InMemoryNode implements DoorContext, DoorCluster, AutoCloseable {
         }
 
         @Override
-        public void read(Function<DoorCaller, Bytes> command, boolean isLinearizable, CompletableFuture<Bytes> reply) {
+        public void read(
+                Function<DoorCaller, Bytes> command,
+                boolean isLinearizable,
+                RequestClass requestClass,
+                CompletableFuture<Bytes> reply) {
             if (isLinearizable) {
                 linearizableReads.incrementAndGet();
                 catchUp.getAndSet(() -> {}).run();

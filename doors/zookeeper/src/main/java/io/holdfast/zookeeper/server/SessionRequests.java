@@ -14,10 +14,14 @@ import io.holdfast.zookeeper.tree.PathAccess;
 import io.holdfast.zookeeper.tree.SessionStep;
 import io.holdfast.zookeeper.tree.TreeCommand;
 import io.holdfast.zookeeper.tree.TreeReply;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -25,10 +29,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Submits the requests of one connection after its handshake, and answers them in their order.
  *
- * <p>A read is answered outside the log if no command of the connection is under way, and a later command waits for it.
- * Each other request except a ping is one numbered command, and the tree refuses a gap in the numbers. If a command is
- * refused or its outcome is unknown, no later one has an effect, and the connection is closed. A request that concerns
- * only the connection is sent as a ping, and handled at the place of that command in the log.
+ * <p>A read is answered outside the log when the earlier commands of the connection are answered. A linearizable one
+ * behind a command becomes a command itself, which is no slower. Each other request except a ping is one numbered
+ * command, and the tree refuses a gap in the numbers. If a command is refused or its outcome is unknown, no later one
+ * has an effect, and the connection is closed. A request that concerns only the connection is sent as a ping, and
+ * handled at the place of that command in the log.
+ *
+ * <p>A command does not wait for earlier reads, but they must not see its effect. So each read that has no reply yet is
+ * copied into the log before the command, and the first of its two replies counts. Replies arrive in log order, so the
+ * reply from outside the log comes first only if the copy, and with it the command, was not applied yet.
  *
  * <p>The thread of the connection calls its methods. Replies are handled on the thread that delivers messages.
  */
@@ -43,12 +52,6 @@ final class SessionRequests {
 
     /** What a command contains besides the request and the permissions. */
     private static final int COMMAND_BYTES = 64;
-
-    /** A write behind this many requests without a reply shows that many threads share the connection. */
-    private static final int PIPELINE = 4;
-
-    /** After a pipelined write, this many reads go through the log, so that later writes need not wait for them. */
-    private static final int READS_IN_PIPELINE = 64;
 
     private static final int PING_XID = -2;
     private static final int MAX_AUDITED_CHARS = 256;
@@ -67,16 +70,14 @@ final class SessionRequests {
     private long submitted;
     private long commands;
 
-    /** The value of {@link #submitted} after the last command, and after the last read outside the log. */
+    /** The value of {@link #submitted} after the last command. */
     private long afterLastCommand;
 
-    private long afterLastRead;
     private @Nullable Sender ofLastCommand;
 
-    /** A command that waits for earlier reads. */
-    private @Nullable Runnable postponed;
+    /** The reads outside the log that wait for earlier commands. */
+    private final Deque<OutsideRead> unstarted = new ArrayDeque<>(0);
 
-    private int readsInLog;
     private int pings;
     private boolean isRenewing;
     private boolean hasLoggedIn;
@@ -91,8 +92,12 @@ final class SessionRequests {
     private long firstFailed = Long.MAX_VALUE;
     private volatile long lastZxid;
 
+    /** The reads outside the log since the last command. A reply removes its read. */
+    private final Queue<OutsideRead> uncopied = new ConcurrentLinkedQueue<>();
+
     private final AtomicLong pendingBytes = new AtomicLong();
     private final AtomicBoolean isReadingStopped = new AtomicBoolean();
+    private final AtomicBoolean hasUnstartedReads = new AtomicBoolean();
 
     private record Sender(DoorCaller caller, PathAccess access) {}
 
@@ -103,7 +108,26 @@ final class SessionRequests {
             Sender sender,
             long arrivedNanos,
             int bytes,
-            boolean isInLog) {}
+            AtomicBoolean hasReply) {}
+
+    /** A read outside the log. It starts when {@code after} requests are answered. */
+    private static final class OutsideRead {
+        final Pending pending;
+        final String stored;
+        final long after;
+        boolean isStarted;
+        boolean isCopied;
+
+        OutsideRead(Pending pending, String stored, long after) {
+            this.pending = pending;
+            this.stored = stored;
+            this.after = after;
+        }
+
+        RequestClass classOfNextAttempt() {
+            return isStarted || isCopied ? RequestClass.COUNTED : RequestClass.OTHER;
+        }
+    }
 
     /**
      * Starts after a handshake.
@@ -131,18 +155,11 @@ final class SessionRequests {
         this.lastZxid = handshake.seenZxid();
     }
 
-    /**
-     * {@return whether the next request can be read} If not, a later reply continues the reading. First submits a
-     * command that no longer has to wait.
-     */
+    /** {@return whether the next request can be read} If not, a later reply continues the reading. */
     boolean hasRoom() {
         isReadingStopped.set(true); // before the check, so that a reply that arrives now sees it
-        if (answered.get() >= afterLastRead) {
-            sendPostponed();
-        }
         long pending = submitted - answered.get();
-        boolean hasRoom = postponed == null
-                && submitted - pending >= pausedUntil
+        boolean hasRoom = submitted - pending >= pausedUntil
                 && pending + pings < MAX_PENDING
                 && pendingBytes.get() < MAX_PENDING_BYTES
                 && (pending == 0 || !client.limits().exceedsFairShare());
@@ -150,14 +167,6 @@ final class SessionRequests {
             isReadingStopped.set(false);
         }
         return hasRoom;
-    }
-
-    private void sendPostponed() {
-        Runnable command = postponed;
-        postponed = null;
-        if (command != null) {
-            command.run();
-        }
     }
 
     /** Handles a frame. Throws {@link IllegalArgumentException} if it has no xid. */
@@ -300,26 +309,19 @@ final class SessionRequests {
     }
 
     private void submit(int xid, KeeperRequest request, String stored, Sender from, int frameBytes) {
-        boolean isRead = request instanceof KeeperRequest.Read;
-        boolean isInLog = !isRead || readsInLog > 0 || !canReadOutsideLog(from);
-        if (isRead) {
-            readsInLog = Math.max(0, readsInLog - 1);
-        } else if (submitted - answered.get() >= PIPELINE) {
-            readsInLog = READS_IN_PIPELINE;
-        }
         // The bytes exist as a frame, as a request and as a command.
-        Pending pending = new Pending(
-                submitted++, xid, request, from, door.nanoTime.getAsLong(), PENDING_BYTES + 3 * frameBytes, isInLog);
-        pendingBytes.addAndGet(pending.bytes);
-        client.limits().add(pending.bytes);
+        int bytes = PENDING_BYTES + 3 * frameBytes;
+        Pending pending =
+                new Pending(submitted++, xid, request, from, door.nanoTime.getAsLong(), bytes, new AtomicBoolean());
+        pendingBytes.addAndGet(bytes);
+        client.limits().add(bytes);
         canHoldLocks = true;
-        CompletableFuture<Bytes> reply = new CompletableFuture<>();
-        var unused = reply.whenComplete((encoded, unknown) -> replied(pending, encoded));
-        if (!isInLog) {
-            afterLastRead = submitted;
+        if (request instanceof KeeperRequest.Read && canReadOutsideLog(from, isLinearizable(request))) {
             readRenewals.onRead(pending.arrivedNanos);
-            boolean isSync = ((KeeperRequest.Read) request).opCode() == OpCode.SYNC;
-            client.read(caller -> encode(pending, 0, caller, stored), isSync || !door.settings.hasLocalReads(), reply);
+            OutsideRead read = new OutsideRead(pending, stored, afterLastCommand);
+            uncopied.add(read);
+            unstarted.add(read);
+            startReads();
             return;
         }
         afterLastCommand = submitted;
@@ -331,19 +333,65 @@ final class SessionRequests {
         }
         RequestClass requestClass = isAuth && !hasLoggedIn ? RequestClass.RELEASE : RequestClass.OTHER;
         hasLoggedIn |= isAuth;
+        copyReads();
+        sendCommand(pending, stored, requestClass);
+    }
+
+    private boolean isLinearizable(KeeperRequest request) {
+        return !door.settings.hasLocalReads()
+                || (request instanceof KeeperRequest.Read it && it.opCode() == OpCode.SYNC);
+    }
+
+    private void sendCommand(Pending pending, String stored, RequestClass requestClass) {
         long number = commands++;
-        Runnable send = () -> client.submit(caller -> encode(pending, number, caller, stored), requestClass, reply);
-        if (answered.get() >= afterLastRead) {
-            send.run();
-        } else {
-            postponed = send;
+        client.submit(caller -> encode(pending, number, caller, stored), requestClass, replyTo(pending, true));
+    }
+
+    private CompletableFuture<Bytes> replyTo(Pending pending, boolean isInLog) {
+        CompletableFuture<Bytes> reply = new CompletableFuture<>();
+        var unused = reply.whenComplete((encoded, unknown) -> replied(pending, encoded, isInLog));
+        return reply;
+    }
+
+    /** Puts the reads that have no reply yet into the log. */
+    private void copyReads() {
+        for (OutsideRead read = uncopied.poll(); read != null; read = uncopied.poll()) {
+            if (!read.pending.hasReply.get()) {
+                sendCommand(read.pending, read.stored, read.classOfNextAttempt());
+                read.isCopied = true;
+            }
+        }
+    }
+
+    /** Starts the reads whose earlier commands are answered. A later reply starts the others. */
+    private void startReads() {
+        while (!unstarted.isEmpty()) {
+            hasUnstartedReads.set(true); // before the check, so that a reply that arrives now sees it
+            if (answered.get() < unstarted.element().after) {
+                return;
+            }
+            start(unstarted.remove());
+        }
+        hasUnstartedReads.set(false);
+    }
+
+    private void start(OutsideRead read) {
+        Pending pending = read.pending;
+        // After a login, the session has the new caller only from the copy on.
+        if (!pending.hasReply.get() && !(read.isCopied && !pending.sender.equals(sender))) {
+            client.read(
+                    caller -> encode(pending, 0, caller, read.stored),
+                    isLinearizable(pending.request),
+                    read.classOfNextAttempt(),
+                    replyTo(pending, false));
+            read.isStarted = true;
         }
     }
 
     /** A command binds the session to its connection and caller, and renews it at once. A read does neither. */
-    private boolean canReadOutsideLog(Sender from) {
+    private boolean canReadOutsideLog(Sender from, boolean isLinearizable) {
         return from.equals(ofLastCommand)
-                && answered.get() >= afterLastCommand
+                && !(isLinearizable && answered.get() < afterLastCommand)
                 && !output.isNearlyHeldBack()
                 && door.isAfterRestore(lastZxid);
     }
@@ -354,19 +402,26 @@ final class SessionRequests {
     }
 
     /** Receives a reply in log order. A refusal, or null for an unknown outcome, can arrive before earlier replies. */
-    private void replied(Pending pending, @Nullable Bytes encoded) {
+    private void replied(Pending pending, @Nullable Bytes encoded, boolean isInLog) {
         TreeReply reply = encoded == null ? TreeReply.REFUSED : TreeReply.decode(encoded);
         if (reply.status() == TreeReply.Status.REFUSED) {
-            door.node.onMessageThread(() -> handle(pending, reply));
+            door.node.onMessageThread(() -> handle(pending, reply, isInLog));
         } else {
-            handle(pending, reply);
+            handle(pending, reply, isInLog);
         }
     }
 
-    private void handle(Pending pending, TreeReply reply) {
+    private void handle(Pending pending, TreeReply reply, boolean isInLog) {
+        if (pending.hasReply.getAndSet(true)) {
+            return;
+        }
+        OutsideRead oldest = uncopied.peek();
+        if (oldest != null && oldest.pending.number == pending.number) {
+            uncopied.remove(oldest);
+        }
         boolean isNext = pending.number == answered.get();
         if (reply.status() == TreeReply.Status.EXECUTED && isNext) {
-            if (pending.isInLog) {
+            if (isInLog) {
                 output.renewed(pending.arrivedNanos);
             }
             answer(pending, reply);
@@ -381,14 +436,21 @@ final class SessionRequests {
         if (answered.get() == firstFailed) {
             output.end();
         }
-        pendingBytes.addAndGet(-pending.bytes);
-        client.limits().add(-pending.bytes);
+        release(pending);
+        if (hasUnstartedReads.getAndSet(false)) {
+            output.later(this::startReads);
+        }
         if (isReadingStopped.getAndSet(false)) {
             output.later(readMore);
         }
         if (output.isHeldBack() && !output.isEnded()) {
             output.later(this::keepSession); // the command took long, and the client need not ping while it waits
         }
+    }
+
+    private void release(Pending pending) {
+        pendingBytes.addAndGet(-pending.bytes);
+        client.limits().add(-pending.bytes);
     }
 
     private void answer(Pending pending, TreeReply reply) {
@@ -444,7 +506,9 @@ final class SessionRequests {
 
     /** Removes the watches. The session stays. */
     void close() {
-        sendPostponed(); // nobody sees the reads before it any more
+        // A read with a copy still gets its reply.
+        unstarted.stream().filter(it -> !it.isCopied).forEach(it -> release(it.pending));
+        unstarted.clear();
         readRenewals.close();
         door.node.onMessageThread(watches::close);
     }

@@ -12,8 +12,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Changes of the tree in one step. It updates the parents, collects the events, and can undo everything. */
 final class TreeUpdate {
-    /** An empty container stays at least this long, so that a lock in use does not create its parents each time. */
-    static final long CONTAINER_DELAY_NANOS = 5_000_000_000L;
+    /**
+     * An empty container stays at least this long, so that a lock in use does not create its parents each time. In
+     * ZooKeeper it stays for up to a minute, and half a minute on average.
+     */
+    private static final long CONTAINER_DELAY_NANOS = 25_000_000_000L;
+
+    /** The same below {@link FeatureLevel#LASTING_CONTAINERS}. */
+    private static final long SHORT_CONTAINER_DELAY_NANOS = 5_000_000_000L;
 
     /** Containers are deleted at multiples of this, so that they share log entries. */
     private static final long CONTAINER_INTERVAL_NANOS = 1_000_000_000L;
@@ -103,10 +109,16 @@ final class TreeUpdate {
         Znode parent = tree.existing(ZnodePaths.parentOf(node.path()));
         Znode.Children before = parent.children();
         long deleteAtNanos = parent.kind() == Znode.Kind.CONTAINER && before.count() == 1
-                ? Math.ceilDiv(nowNanos + CONTAINER_DELAY_NANOS, CONTAINER_INTERVAL_NANOS) * CONTAINER_INTERVAL_NANOS
+                ? Math.ceilDiv(nowNanos + containerDelayNanos(), CONTAINER_INTERVAL_NANOS) * CONTAINER_INTERVAL_NANOS
                 : 0;
         put(parent.with(new Znode.Children(before.created(), before.count() - 1, zxid(), deleteAtNanos)));
         events.add(new ZnodeEvent(ZnodeEvent.DELETED, node.path()));
+    }
+
+    private long containerDelayNanos() {
+        return locks.featureLevel() >= FeatureLevel.LASTING_CONTAINERS
+                ? CONTAINER_DELAY_NANOS
+                : SHORT_CONTAINER_DELAY_NANOS;
     }
 
     Znode setData(Znode node, @Nullable String data) {

@@ -8,11 +8,19 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.zookeeper.protocol.KeeperError;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.OptionalLong;
+import java.util.Random;
 import org.apache.zookeeper.ZooDefs.OpCode;
+import org.apache.zookeeper.proto.DeleteRequest;
 import org.apache.zookeeper.proto.ExistsRequest;
+import org.apache.zookeeper.proto.ExistsResponse;
+import org.apache.zookeeper.proto.SetDataRequest;
 import org.apache.zookeeper.proto.SyncRequest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads outside the log: their order, the renewal of their session, and their zxids. */
 class KeeperReadsTest {
@@ -63,23 +71,88 @@ class KeeperReadsTest {
     }
 
     @Test
-    void reads_share_the_entries_of_a_pipeline_with_writes_until_it_only_reads() {
-        client.create("/a", PERSISTENT);
-        node.isStopped = true;
-        for (int i = 0; i < 5; i++) {
-            client.send(OpCode.create, WireClient.creation("/a/" + i, PERSISTENT));
-        }
-        node.isStopped = false;
-        for (int i = 0; i < 5; i++) {
-            assertThat(client.receive()).isPresent();
-        }
-        int before = node.commands;
+    void a_local_read_behind_a_write_is_answered_with_it_and_keeps_no_later_write_waiting() {
+        MemoryNode local = localNode();
+        WireClient shared = WireClient.of(local);
+        shared.create("/first", PERSISTENT);
+        local.isStopped = true;
+        shared.send(OpCode.create, WireClient.creation("/a", PERSISTENT));
+        shared.send(OpCode.exists, new ExistsRequest("/a", false));
+        assertThat(local.log).hasSize(1);
+        shared.send(OpCode.delete, new DeleteRequest("/a", -1));
+        assertThat(local.log).as("the two writes, and a copy of the read").hasSize(3);
 
-        for (int i = 0; i < 100; i++) {
-            assertThat(client.exists("/a/4")).isTrue();
+        local.apply(local.log.remove());
+
+        assertThat(shared.receive().orElseThrow().error()).isZero();
+        assertThat(shared.receive().orElseThrow().error()).isZero();
+        local.isStopped = false;
+        assertThat(shared.receive().orElseThrow().error()).isZero();
+        assertThat(shared.receive()).isEmpty();
+    }
+
+    /** The node applies commands and runs reads at random times. Each read must see exactly the writes before it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void the_requests_of_a_shared_session_keep_their_order(boolean hasLocalReads) {
+        MemoryNode shared = hasLocalReads ? localNode() : node;
+        WireClient threads = WireClient.of(shared);
+        threads.create("/a", PERSISTENT);
+        Random random = new Random(1);
+        int version = 0;
+        for (int round = 0; round < 100; round++) {
+            shared.isStopped = true;
+            List<Integer> versions = new ArrayList<>();
+            for (int step = 0; step < 20; step++) {
+                int kind = random.nextInt(5);
+                if (kind == 0) {
+                    threads.send(OpCode.setData, new SetDataRequest("/a", new byte[0], -1));
+                    versions.add(++version);
+                } else if (kind <= 2) {
+                    threads.send(OpCode.exists, new ExistsRequest("/a", false));
+                    versions.add(version);
+                } else if (kind == 3 && !shared.reads.isEmpty()) {
+                    shared.reads.remove().run();
+                }
+                for (int count = kind == 4 ? random.nextInt(4) : 0; count > 0 && !shared.log.isEmpty(); count--) {
+                    shared.apply(shared.log.remove());
+                }
+            }
+            shared.isStopped = false;
+
+            for (int expected : versions) {
+                // The replies to both kinds of requests consist of the stat.
+                assertThat(threads.receive()
+                                .orElseThrow()
+                                .as(new ExistsResponse())
+                                .getStat()
+                                .getVersion())
+                        .isEqualTo(expected);
+            }
+            assertThat(threads.receive()).isEmpty();
+        }
+    }
+
+    @Test
+    void a_closed_connection_frees_the_reads_that_wait_for_a_write() {
+        MemoryNode local = localNode();
+        WireClient shared = WireClient.of(local);
+        shared.create("/first", PERSISTENT);
+        local.isStopped = true;
+        for (String path : List.of("/a", "/b")) {
+            shared.send(OpCode.create, WireClient.creation(path, PERSISTENT));
+            shared.send(OpCode.exists, new ExistsRequest(path, false));
         }
 
-        assertThat(node.commands - before).isEqualTo(64);
+        shared.disconnect();
+        local.isStopped = false;
+        local.settle();
+
+        assertThat(local.buffers.bytes()).isZero();
+    }
+
+    private static MemoryNode localNode() {
+        return new MemoryNode(FeatureLevel.NEWEST, new KeeperSettings(1_024, TIMEOUT, TIMEOUT, true));
     }
 
     @Test
@@ -163,7 +236,7 @@ class KeeperReadsTest {
 
     @Test
     void a_local_read_needs_no_leader_but_sync_does() {
-        MemoryNode local = new MemoryNode(FeatureLevel.NEWEST, new KeeperSettings(1_024, TIMEOUT, TIMEOUT, true));
+        MemoryNode local = localNode();
         WireClient reader = WireClient.of(local);
         reader.create("/a", PERSISTENT);
         local.isStopped = true;
@@ -178,7 +251,7 @@ class KeeperReadsTest {
 
     @Test
     void a_node_without_a_leader_stops_its_local_reads_before_the_session_can_end() {
-        MemoryNode local = new MemoryNode(FeatureLevel.NEWEST, new KeeperSettings(1_024, TIMEOUT, TIMEOUT, true));
+        MemoryNode local = localNode();
         WireClient reader = WireClient.of(local);
         reader.create("/job", EPHEMERAL);
         local.isStopped = true;

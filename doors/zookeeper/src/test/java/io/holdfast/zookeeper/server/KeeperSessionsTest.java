@@ -273,20 +273,23 @@ class KeeperSessionsTest {
         assertThat(client.resume(node).session.getTimeOut()).as("expired").isZero();
     }
 
-    @Test
-    void a_container_is_deleted_some_seconds_after_its_last_child() {
-        client.create("/unused", CONTAINER);
-        client.create("/used", CONTAINER);
-        client.delete(client.create("/used/a", EPHEMERAL));
-        node.pass(Duration.ofSeconds(4));
-        client.delete(client.create("/used/a", EPHEMERAL));
-        node.pass(Duration.ofSeconds(4));
-        assertThat(client.watch("/used")).isTrue();
+    @ParameterizedTest
+    @CsvSource({"9, 5", "10, 25"})
+    void a_container_is_deleted_some_seconds_after_its_last_child(int featureLevel, int seconds) {
+        MemoryNode ofLevel = new MemoryNode(featureLevel);
+        WireClient user = WireClient.of(ofLevel);
+        user.create("/unused", CONTAINER);
+        user.create("/used", CONTAINER);
+        user.delete(user.create("/used/a", EPHEMERAL));
+        ofLevel.pass(Duration.ofSeconds(seconds - 1));
+        user.delete(user.create("/used/a", EPHEMERAL));
+        ofLevel.pass(Duration.ofSeconds(seconds - 1));
+        assertThat(user.watch("/used")).isTrue();
 
-        node.table = node.copy();
-        node.pass(Duration.ofSeconds(1));
+        ofLevel.table = ofLevel.copy();
+        ofLevel.pass(Duration.ofSeconds(1));
 
-        assertThat(client.takeEvents()).containsExactly("NodeDeleted /used");
-        assertThat(client.watch("/unused")).isTrue();
+        assertThat(user.takeEvents()).containsExactly("NodeDeleted /used");
+        assertThat(user.watch("/unused")).isTrue();
     }
 }

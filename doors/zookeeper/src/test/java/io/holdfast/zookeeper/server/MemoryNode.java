@@ -284,7 +284,11 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
         }
 
         @Override
-        public void read(Function<DoorCaller, Bytes> command, boolean isLinearizable, CompletableFuture<Bytes> reply) {
+        public void read(
+                Function<DoorCaller, Bytes> command,
+                boolean isLinearizable,
+                RequestClass requestClass,
+                CompletableFuture<Bytes> reply) {
             Bytes encoded = command.apply(caller().orElseThrow());
             Runnable read = () -> reply.complete(keyspace().query(table.clockNanos(), encoded, Budget.strict()));
             if (isLinearizable || !reads.isEmpty()) {
