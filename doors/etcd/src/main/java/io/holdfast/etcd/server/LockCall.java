@@ -121,7 +121,9 @@ final class LockCall {
 
     /** Only the reply to a log entry will do. A read has the lease time of the last entry, which can be much older. */
     private void noteAge(Turn ofEntry, long sentNanos) {
-        age = ofEntry.hasLeaseTimeNanos() ? new StateAge(sentNanos, ofEntry.getLeaseTimeNanos()) : null;
+        age = ofEntry.hasLeaseTimeNanos()
+                ? new StateAge(sentNanos, call.connection().nanoTime(), ofEntry.getLeaseTimeNanos())
+                : null;
     }
 
     /** After a timeout the outcome is unknown, so the call can be in the queue nevertheless. */
