@@ -44,8 +44,14 @@ final class World {
 
     World(SimulationPlan plan, boolean isThorough) {
         SeededRandom random = new SeededRandom(~plan.seed());
+        // Only with a distance are several entries in flight for most of the time.
+        long distance = random.oneIn(2) ? random.between(MILLISECOND, 40 * MILLISECOND) : 0;
         network = new SimulatedNetwork(
-                time, random.of(1), plan.nodes() + MAX_CLIENTS, random.between(50 * MICROSECOND, 2 * MILLISECOND));
+                time,
+                random.of(1),
+                plan.nodes() + MAX_CLIENTS,
+                distance,
+                random.between(50 * MICROSECOND, 2 * MILLISECOND));
         List<SimulatedHost> hosts = new ArrayList<>();
         List<Disk> disks = new ArrayList<>();
         long flush = random.between(100 * MICROSECOND, 3 * MILLISECOND);

@@ -9,7 +9,7 @@ import io.holdfast.core.LockTable;
 import io.holdfast.core.command.Command;
 import io.holdfast.core.model.FencingToken;
 import io.holdfast.jepsen.process.JavaCommand;
-import io.holdfast.statemachine.ratis.wire.AppendSequence;
+import io.holdfast.statemachine.ratis.flow.AppendSequence;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
@@ -48,6 +48,7 @@ final class BrokenProduct {
             ClassFileLocator.ForClassLoader.of(BrokenProduct.class.getClassLoader());
 
     private static final String WIRE = "io.holdfast.statemachine.ratis.wire.";
+    private static final String FLOW = "io.holdfast.statemachine.ratis.flow.";
 
     /** Reads class files without loading them. */
     private static final TypePool TYPES = TypePool.Default.of(FILES);
@@ -117,8 +118,7 @@ final class BrokenProduct {
                         new Change("io.holdfast.core.StateRestorer", named("restore"), Forgetful.class));
             case LONGER_REPEATED_REQUEST ->
                 List.of(
-                        new Change(WIRE + "AppendSequence", named("unanswered"), NothingUnanswered.class),
-                        new Change(WIRE + "AppendSequence", named("begin"), ForgetsUnanswered.class),
+                        new Change(FLOW + "AppendSequence", named("withdraw"), ForgetsUnanswered.class),
                         new Change(WIRE + "ReplicationGate", named("append"), AppendsAtOnce.class),
                         new Change(
                                 "io.holdfast.statemachine.ratis.config.RaftSettings",
@@ -126,7 +126,7 @@ final class BrokenProduct {
                                 ComposesRequests.class));
             case SNAPSHOT_SENT_FOR_EVER ->
                 List.of(
-                        new Change(WIRE + "AppendSequence", named("pieceAnswered"), IndexFromReply.class),
+                        new Change(FLOW + "AppendSequence", named("pieceAnswered"), IndexFromReply.class),
                         // The nodes of the harness take a snapshot every few seconds, and each would end the loop.
                         new Change("io.holdfast.statemachine.ratis.config.SnapshotPolicy", named("isDue"), Never.class),
                         new Change(WIRE + "ReplicationGate", named("install"), InstallsLastPieceAtOnce.class));
@@ -258,17 +258,10 @@ final class BrokenProduct {
         }
     }
 
-    static final class NothingUnanswered {
-        @Advice.OnMethodExit
-        static void exit(@Advice.Return(readOnly = false, typing = Typing.DYNAMIC) Object request) {
-            request = null;
-        }
-    }
-
     static final class ForgetsUnanswered {
         @Advice.OnMethodEnter
-        static void enter(@Advice.FieldValue(value = "unanswered", readOnly = false) Object unanswered) {
-            unanswered = null;
+        static void enter(@Advice.Argument(value = 1, readOnly = false) boolean isRepeated) {
+            isRepeated = false;
         }
     }
 

@@ -70,12 +70,15 @@ class SimulationTest {
     }
 
     @Test
-    void a_client_that_wakes_after_its_deadline_gives_up_although_a_renewal_was_answered() {
-        Result result =
-                Simulation.run(SimulationPlan.named("723867873/1/2/6431").orElseThrow(), false);
+    @Tag("slow")
+    void a_client_that_wakes_after_its_deadline_gives_up_its_lock() {
+        Result result = LongStream.rangeClosed(1, BUDGET)
+                .mapToObj(seed -> Simulation.run(SimulationPlan.of(seed), false))
+                .filter(it -> FailureReport.of(it).stream().anyMatch(line -> line.contains("its deadline has passed")))
+                .findFirst()
+                .orElseThrow();
 
         assertThat(result.violations()).isEmpty();
-        assertThat(FailureReport.of(result)).anyMatch(line -> line.contains("its deadline has passed"));
     }
 
     @ParameterizedTest
@@ -88,7 +91,7 @@ class SimulationTest {
     @Test
     @Tag("slow")
     void a_violation_is_reported_with_a_short_history() {
-        List<String> story = found(PlantedFault.RELEASES_FOR_ANYBODY, 1, true);
+        List<String> story = found(PlantedFault.RELEASES_FOR_ANYBODY, 23, true);
 
         assertThat(story).hasSizeLessThan(60);
         assertThat(story.getFirst()).endsWith("breaks a rule:");

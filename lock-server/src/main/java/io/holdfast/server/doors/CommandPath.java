@@ -28,6 +28,12 @@ interface CommandPath {
     /** Executes commands on the leader in their order, and waits some time if there is none. */
     CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> commands, Classification classification);
 
+    /**
+     * {@return whether a connection should have several small calls of {@link #execute} under way} The leader then
+     * usually executes them in their order.
+     */
+    boolean overlapsCalls();
+
     /** {@return finds the replies that this node computes when it applies the commands} */
     LocalReplies localReplies();
 

@@ -28,6 +28,7 @@ import io.holdfast.server.proposer.NoAnswerException;
 import io.holdfast.server.proposer.ReplicatedStore;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
 import io.holdfast.server.routing.LeaderRouter;
+import io.holdfast.statemachine.ratis.flow.Pace;
 import io.holdfast.v1.ErrorReason;
 import java.time.Duration;
 import java.util.List;
@@ -76,6 +77,9 @@ public final class DoorEndpoint implements BindableService, CommandPath {
     private final LeaderRouter router;
     private final ScheduledExecutorService timer;
     private final LocalReplies localReplies = new LocalReplies();
+
+    /** Knows how long calls to the leader take. Guarded by itself. */
+    private final Pace calls = new Pace();
 
     public DoorEndpoint(
             FrontDoor door,
@@ -140,6 +144,21 @@ public final class DoorEndpoint implements BindableService, CommandPath {
                 FrontDoor.Refusal.UNAVAILABLE,
                 "the cluster is being upgraded: " + door.protocol()
                         + " commands work when all nodes have the new version; try again later");
+    }
+
+    /**
+     * An older leader takes each call for another client. And while calls consist mostly of work, the commands that
+     * arrive meanwhile are quicker if they share the next one.
+     */
+    @Override
+    public boolean overlapsCalls() {
+        if (featureLevel() < FeatureLevel.FORWARDED_CLIENTS) {
+            return false;
+        }
+        long networkNanos = router.forwardTripNanos();
+        synchronized (calls) {
+            return calls.overlaps(networkNanos);
+        }
     }
 
     @Override
@@ -240,6 +259,12 @@ public final class DoorEndpoint implements BindableService, CommandPath {
     private CompletionStage<DoorOutcomes> send(List<Command.OnKeyspace> commands, Classification classification) {
         Response<DoorOutcomes> response = new Response<>();
         String client = featureLevel() >= FeatureLevel.FORWARDED_CLIENTS ? classification.client() : "";
+        long sentNanos = nanoTime();
+        var unused = response.value.thenRun(() -> {
+            synchronized (calls) {
+                calls.ended(nanoTime() - sentNanos);
+            }
+        });
         router.routeOnStream(
                 submit,
                 TypedCommands.encodeCommands(commands, client),

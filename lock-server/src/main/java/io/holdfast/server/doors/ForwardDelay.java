@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the next commands of a connection that many threads share go to the leader together. Otherwise the first thread
- * that got its reply would send alone, and the others would miss a log entry. Only {@link #replied} is thread safe.
+ * that got its reply would send alone, and the others would miss a log entry. It delays nothing while calls overlap.
+ * Only {@link #replied} is thread safe.
  */
 final class ForwardDelay {
     /** With fewer commands under way, a delay gains too little. */
@@ -40,7 +41,7 @@ final class ForwardDelay {
     /** {@return whether these waiting commands must be sent now} If not, {@code sendNext} runs in time. */
     boolean startsBatch(int waiting) {
         long now = path.nanoTime();
-        long nanos = delay.nanosToWait(now, waiting);
+        long nanos = path.overlapsCalls() ? 0 : delay.nanosToWait(now, waiting);
         if (nanos > 0) {
             if (cancelTimer == null) {
                 cancelTimer = path.after(Duration.ofNanos(nanos), sendNext);

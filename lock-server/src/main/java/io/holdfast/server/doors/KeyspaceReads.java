@@ -116,14 +116,26 @@ final class KeyspaceReads {
         readNanos = 0;
     }
 
+    /** Reads that share one request to the leader. */
+    private static final class ReadGroup {
+        final Deque<Read> reads;
+        boolean isReady;
+        boolean isUpToDate;
+
+        ReadGroup(Deque<Read> reads) {
+            this.reads = reads;
+        }
+    }
+
     /** The reads of one connection, which are answered in their order. */
     final class OfConnection {
         private final String client;
         private final NodeMemory.Account buffers;
 
-        // This object's lock guards the two.
-        private final Deque<Read> waiting = new ArrayDeque<>(2);
-        private boolean isWorking;
+        // This object's lock guards the three, and the fields of each group.
+        private final Deque<Read> waiting = new ArrayDeque<>(0);
+        private final Deque<ReadGroup> groups = new ArrayDeque<>(0);
+        private boolean isAnswering;
 
         OfConnection(String client, NodeMemory.Account buffers) {
             this.client = client;
@@ -136,34 +148,60 @@ final class KeyspaceReads {
             Read read = new Read(buffers.hold(command, 0), admission, isLinearizable, reply);
             synchronized (this) {
                 waiting.add(read);
-                if (isWorking) {
-                    return;
-                }
-                isWorking = true;
             }
-            startNext();
+            startGroup();
         }
 
-        /** All reads that have arrived until now share one request to the leader. */
-        private void startNext() {
-            Deque<Read> reads;
+        /** Asks the leader for the waiting reads. Over a distance, they do not wait for earlier ones. */
+        private void startGroup() {
+            int maxGroups = endpoint.overlapsCalls() ? OrderedCommands.MAX_CALLS : 1;
+            ReadGroup group;
             synchronized (this) {
-                reads = new ArrayDeque<>(waiting);
+                if (waiting.isEmpty() || groups.size() >= maxGroups) {
+                    return;
+                }
+                group = new ReadGroup(new ArrayDeque<>(waiting));
+                groups.add(group);
                 waiting.clear();
-                isWorking = !reads.isEmpty();
             }
-            if (reads.isEmpty()) {
+            if (group.reads.stream().noneMatch(Read::isLinearizable)) {
+                setReady(group, true);
                 return;
             }
-            if (reads.stream().noneMatch(Read::isLinearizable)) {
-                answerAll(reads, true);
-                return;
-            }
-            reads.getLast().admission.run(() -> {
+            group.reads.getLast().admission.run(() -> {
                 var unused = endpoint.readIndex()
                         .thenCompose(KeyspaceReads.this::applied)
-                        .whenComplete((isApplied, failure) -> answerAll(reads, failure == null && isApplied));
+                        .whenComplete((isApplied, failure) -> setReady(group, failure == null && isApplied));
             });
+        }
+
+        private void setReady(ReadGroup group, boolean isUpToDate) {
+            synchronized (this) {
+                group.isReady = true;
+                group.isUpToDate = isUpToDate;
+            }
+            answerOldestGroup();
+        }
+
+        private void answerOldestGroup() {
+            ReadGroup oldest;
+            synchronized (this) {
+                oldest = groups.peek();
+                if (isAnswering || oldest == null || !oldest.isReady) {
+                    return;
+                }
+                isAnswering = true;
+            }
+            answerAll(oldest.reads, oldest.isUpToDate);
+        }
+
+        private void endOldestGroup() {
+            synchronized (this) {
+                groups.remove();
+                isAnswering = false;
+            }
+            startGroup();
+            answerOldestGroup();
         }
 
         private void answerAll(Deque<Read> reads, boolean isUpToDate) {
@@ -174,7 +212,7 @@ final class KeyspaceReads {
                     answer(reads.remove(), isUpToDate);
                 } while (buffers.isClosed() && !reads.isEmpty());
                 if (reads.isEmpty()) {
-                    startNext();
+                    endOldestGroup();
                 } else {
                     answerAll(reads, isUpToDate);
                 }

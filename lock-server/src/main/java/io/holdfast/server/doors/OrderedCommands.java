@@ -10,6 +10,7 @@ import io.holdfast.door.FrontDoor.Refusal;
 import io.holdfast.door.NodeMemory;
 import io.holdfast.server.error.StatusMapper;
 import io.holdfast.server.overload.Classification;
+import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.server.routing.LeaderRouter;
 import io.holdfast.v1.ErrorReason;
 import java.security.SecureRandom;
@@ -32,7 +33,9 @@ import org.jspecify.annotations.Nullable;
  * safe.
  *
  * <p>If this node leads, it gets each command at once, so that all commands that a client has sent share a log entry.
- * Otherwise they are sent to the leader, and later ones wait until it has answered. They are then sent together.
+ * Otherwise they are sent to the leader, over a distance also without waiting for earlier answers. Each names its
+ * predecessor, so the lock table refuses one that has passed another. A large backlog waits until all calls have ended,
+ * and is sent together.
  *
  * <p>Renewals wait in another queue than other commands, so the two are never under way together. A renewal behind an
  * unanswered command of another kind counts as such a command.
@@ -50,6 +53,12 @@ final class OrderedCommands {
     /** Maximum size of the commands that are sent together, unless one alone is larger. */
     private static final int MAX_BATCH_BYTES = 128 << 10;
 
+    /** Further commands wait while this many calls are under way. */
+    static final int MAX_CALLS = 16;
+
+    /** Calls of this size share a stream to the leader, which keeps their order. */
+    private static final int MAX_PIPELINED_BYTES = RequestMemory.SMALL_BYTES / 2;
+
     /** What a forwarded command needs besides its bytes. */
     private static final int COMMAND_OVERHEAD = 80;
 
@@ -66,6 +75,7 @@ final class OrderedCommands {
 
     // A request id has 128 random bits, plus the number of its command.
     private final RequestId firstId = new RequestId(RANDOM.nextLong(), RANDOM.nextLong());
+
     private final ForwardDelay delay;
 
     /** The commands without a reply that do not travel as renewals. */
@@ -75,7 +85,19 @@ final class OrderedCommands {
     private long lastExecutedHere;
     private int underWayHere;
     private boolean areRenewalsHere;
+
+    /** The calls to the leader that have not ended. */
+    private int calls;
+
+    /** The last command of the newest call, if further calls can follow it before it has ended. */
+    private @Nullable Pending lastOfPipeline;
+
+    /** Whether a thread starts a call. Only one does, so that calls leave in their order. */
     private boolean isSending;
+
+    /** Whether a command must be repeated. Nothing is sent until all calls have ended, and a pause after that. */
+    private boolean isPaused;
+
     private boolean isBroken;
 
     private static final class Pending {
@@ -113,6 +135,10 @@ final class OrderedCommands {
             this.classification = classification;
             this.context = context;
             this.isInLogOrder = isInLogOrder;
+        }
+
+        int bytes() {
+            return command.length() + origin.length() + COMMAND_OVERHEAD;
         }
     }
 
@@ -157,7 +183,11 @@ final class OrderedCommands {
                 delay.replied();
                 pending.cancelWait.run();
             });
-            if (isBroken || isSending || !waiting.isEmpty() || (underWayHere > 0 && areRenewalsHere != isRenewal)) {
+            if (isBroken
+                    || calls > 0
+                    || isPaused
+                    || !waiting.isEmpty()
+                    || (underWayHere > 0 && areRenewalsHere != isRenewal)) {
                 waiting.add(pending);
             } else {
                 areRenewalsHere = isRenewal;
@@ -278,41 +308,77 @@ final class OrderedCommands {
         }
     }
 
-    /** Sends the waiting commands to the leader, unless earlier ones have no answer yet. */
+    /** Sends the waiting commands to the leader, as far as the calls under way allow it. */
     private void sendNext() {
+        while (sendBatch()) {
+            lock.lock();
+            try {
+                isSending = false;
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    /** {@return whether this thread has set {@link #isSending}} */
+    private boolean sendBatch() {
         List<Pending> batch = new ArrayList<>();
         List<Command.OnKeyspace> commands = new ArrayList<>();
         List<Runnable> refusals = new ArrayList<>();
         lock.lock();
         try {
-            if (isSending || underWayHere > 0 || waiting.isEmpty() || !delay.startsBatch(waiting.size())) {
-                return;
+            if (isSending || isPaused || underWayHere > 0 || waiting.isEmpty() || (calls > 0 && !canFollow())) {
+                return false;
             }
+            if (calls == 0 && !delay.startsBatch(waiting.size())) {
+                return false;
+            }
+            isSending = true;
             takeBatch(batch, refusals);
-            batch.forEach(pending -> commands.add(attempt(pending, !commands.isEmpty())));
-            isSending = !batch.isEmpty();
+            batch.forEach(pending -> commands.add(attempt(pending, calls > 0 || !commands.isEmpty())));
+            if (!batch.isEmpty()) {
+                calls++;
+                lastOfPipeline = path.overlapsCalls() && isSmall(batch) ? batch.getLast() : null;
+            }
         } finally {
             lock.unlock();
         }
         refusals.forEach(Runnable::run);
-        if (batch.isEmpty()) {
-            return;
+        if (!batch.isEmpty()) {
+            batch.getFirst().context.run(() -> {
+                var unused = path.execute(commands, batch.getLast().classification)
+                        .whenComplete((outcomes, failure) -> ended(batch, outcomes, failure));
+            });
         }
-        Context context = batch.getFirst().context;
-        Context before = context.attach();
-        try {
-            var unused = path.execute(commands, batch.getLast().classification)
-                    .whenComplete((outcomes, failure) -> ended(batch, outcomes, failure));
-        } finally {
-            context.detach(before);
+        return true;
+    }
+
+    /** {@return whether the waiting commands can be sent behind the calls under way} */
+    private boolean canFollow() {
+        Pending next = waiting.element();
+        return lastOfPipeline != null
+                && calls < MAX_CALLS
+                && next.number == lastOfPipeline.number + 1
+                && next.classification.isRenewal() == lastOfPipeline.classification.isRenewal()
+                && isSmall(waiting);
+    }
+
+    private static boolean isSmall(Iterable<Pending> commands) {
+        int bytes = 0;
+        for (Pending command : commands) {
+            bytes += command.bytes();
+            if (bytes > MAX_PIPELINED_BYTES) {
+                return false;
+            }
         }
+        return true;
     }
 
     private void takeBatch(List<Pending> batch, List<Runnable> refusals) {
         int bytes = 0;
         while (!waiting.isEmpty()) {
             Pending next = waiting.element();
-            bytes += next.command.length() + next.origin.length() + COMMAND_OVERHEAD;
+            bytes += next.bytes();
             if (!batch.isEmpty()
                     && (bytes > MAX_BATCH_BYTES
                             || next.context != batch.getLast().context
@@ -335,30 +401,34 @@ final class OrderedCommands {
 
     private void ended(List<Pending> batch, @Nullable List<Outcome> outcomes, @Nullable Throwable failure) {
         List<Runnable> replies = new ArrayList<>();
-        boolean isRepeated;
+        boolean startsPause;
         lock.lock();
         try {
             int before = waiting.size();
             for (int i = 0; i < batch.size(); i++) {
                 replies.add(settle(batch.get(i), outcomes == null ? null : outcomes.get(i), failure));
             }
-            isRepeated = waiting.size() > before;
-            delay.batchEnded();
+            isPaused |= waiting.size() > before;
+            calls--;
+            if (calls == 0) {
+                delay.batchEnded();
+            }
+            startsPause = isPaused && calls == 0;
         } finally {
             lock.unlock();
         }
         replies.forEach(Runnable::run);
-        if (isRepeated) {
-            var unused = path.after(RETRY_PAUSE, this::continueSending);
+        if (startsPause) {
+            var unused = path.after(RETRY_PAUSE, this::endPause);
         } else {
-            continueSending();
+            sendNext();
         }
     }
 
-    private void continueSending() {
+    private void endPause() {
         lock.lock();
         try {
-            isSending = false;
+            isPaused = false;
         } finally {
             lock.unlock();
         }

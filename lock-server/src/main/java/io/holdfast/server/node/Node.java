@@ -19,7 +19,6 @@ import io.holdfast.server.metrics.MetricsPort;
 import io.holdfast.server.metrics.NodeMetrics;
 import io.holdfast.server.metrics.StatusPages;
 import io.holdfast.server.net.ClientLimits;
-import io.holdfast.server.proposer.AnswerQueue;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.proposer.ProposerConfig;
 import io.holdfast.server.routing.Cluster;
@@ -42,10 +41,11 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -71,9 +71,17 @@ public final class Node implements AutoCloseable {
     private final ServerConfig config;
     private final DataFolder folder;
     private final DoorSecurity security;
-    private final ExecutorService answerThread =
-            Executors.newSingleThreadExecutor(new DefaultThreadFactory("holdfast-answers", true));
-    private final AnswerQueue answers = new AnswerQueue(answerThread);
+
+    /** Drops answers after the node has stopped, because it has closed the connections of their clients. */
+    private final ExecutorService answerThread = new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            new DefaultThreadFactory("holdfast-answers", true),
+            new ThreadPoolExecutor.DiscardPolicy());
+
     private final ScheduledThreadPoolExecutor timer =
             new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("holdfast-timer", true));
     private final NodeMetrics metrics = new NodeMetrics();
@@ -106,7 +114,7 @@ public final class Node implements AutoCloseable {
                         config.get(ConfigKeys.WATCH_BUFFER_EVENTS)),
                 new WatchEncoder(),
                 System::nanoTime);
-        cluster = new RaftConnector(config, metrics, watchers, doorPorts, security.access(), answers, fatal);
+        cluster = new RaftConnector(config, metrics, watchers, doorPorts, security.access(), fatal);
         proposer = new Proposer(
                 new ProposerConfig(
                         config.get(ConfigKeys.TICK_MAX_INTERVAL),
@@ -121,7 +129,7 @@ public final class Node implements AutoCloseable {
                 System::nanoTime,
                 System::currentTimeMillis,
                 new SecureRandom().nextLong(),
-                answers,
+                answerThread,
                 this::runLater);
         cluster.connect(proposer);
         operations = new NodeOperations(config.node(), version(), cluster, metrics.commits());
@@ -141,7 +149,7 @@ public final class Node implements AutoCloseable {
                 operations,
                 watchers,
                 timer,
-                answers,
+                answerThread,
                 new MetricCollectingServerInterceptor(metrics.registry()),
                 security,
                 config.doors());

@@ -11,7 +11,6 @@ import io.holdfast.server.doors.DoorPort;
 import io.holdfast.server.doors.KeyspaceFailures;
 import io.holdfast.server.doors.NodeKeyspaces;
 import io.holdfast.server.metrics.NodeMetrics;
-import io.holdfast.server.proposer.AnswerQueue;
 import io.holdfast.server.proposer.EntryLog;
 import io.holdfast.server.proposer.EntryLog.Fate;
 import io.holdfast.server.proposer.Proposer;
@@ -53,7 +52,6 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     private final WatchHub watchers;
     private final List<DoorPort> doors;
     private final AccessControl access;
-    private final AnswerQueue answers;
     private final FatalListener fatal;
     private final LockStateMachine stateMachine = new LockStateMachine(this, this);
     private final Freshness freshness;
@@ -63,9 +61,6 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     private volatile boolean isStopping;
     private volatile StoreMemory memory = StoreMemory.EMPTY;
     private volatile List<LockName> conflicts = List.of();
-    // Only for the thread that applies entries.
-    private boolean deliversAnswers;
-
     /**
      * Creates a connector.
      *
@@ -79,14 +74,12 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
             WatchHub watchers,
             List<DoorPort> doors,
             AccessControl access,
-            AnswerQueue answers,
             FatalListener fatal) {
         this.configuredMembers = PeerTroubles.members(config);
         this.metrics = metrics;
         this.watchers = watchers;
         this.doors = doors;
         this.access = access;
-        this.answers = answers;
         this.fatal = fatal;
         this.freshness = new Freshness(this::progress, config.get(ConfigKeys.ELECTION_TIMEOUT_MAX), System::nanoTime);
     }
@@ -175,6 +168,18 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     }
 
     @Override
+    public long roundTripNanos() {
+        RaftNode started = raft;
+        return started == null ? 0 : started.roundTripNanos();
+    }
+
+    @Override
+    public long forwardTripNanos() {
+        RaftNode started = raft;
+        return started == null || isLeading() ? roundTripNanos() : started.forwardTripNanos();
+    }
+
+    @Override
     public boolean isLeading() {
         Proposer created = proposer;
         return created != null && created.isLeading();
@@ -243,7 +248,6 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
 
     @Override
     public void onApplied(Entry entry, Applied applied, LockTable table) {
-        deliversAnswers = Objects.requireNonNull(proposer).hasFewAnswers(entry, applied) && answers.claim();
         Objects.requireNonNull(proposer).onApplied(entry, applied, table);
         watchers.onApplied(applied);
         keyspaceFailures.onApplied(table.appliedIndex(), entry.commands(), applied.outcomes());
@@ -259,14 +263,6 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     @Override
     public boolean awaitsCommits() {
         return watchers.watcherCount() > 0 || doors.stream().anyMatch(DoorPort::awaitsCommits);
-    }
-
-    @Override
-    public void afterApplied() {
-        if (deliversAnswers) {
-            deliversAnswers = false;
-            answers.runClaimed();
-        }
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.holdfast.server.proposer;
 
 import io.holdfast.core.command.Command;
+import io.holdfast.core.command.Outcome;
 import io.holdfast.server.overload.FairWorkQueue.Taken;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -12,6 +13,8 @@ final class Batch {
 
     private final List<Taken<PendingOperation>> operations;
     private final long[] work;
+    private boolean hasEnded;
+    private boolean isBehindReturned;
 
     Batch(List<Taken<PendingOperation>> operations) {
         this.operations = operations;
@@ -54,11 +57,28 @@ final class Batch {
         return commands;
     }
 
-    /** {@return whether it has only reads for which a round of heartbeats is enough, and at least one} */
-    boolean needsOnlyBarrier() {
-        return size() > 0
-                && operations.stream()
-                        .allMatch(it -> it.request() instanceof PendingOperation.Read<?> read && !read.needsEntry());
+    /** {@return whether this is the first call} The inbox ends each batch once. */
+    boolean end() {
+        boolean isFirst = !hasEnded;
+        hasEnded = true;
+        return isFirst;
+    }
+
+    /** Records that commands of an earlier entry have returned to the inbox since this batch was taken. */
+    void setBehindReturned() {
+        isBehindReturned = true;
+    }
+
+    /**
+     * {@return whether a command must return to the inbox} If it needs its predecessor and that was deferred, the lock
+     * table has refused it without any effect.
+     */
+    boolean mustReturn(Command command, Outcome outcome) {
+        return outcome instanceof Outcome.Deferred
+                || (isBehindReturned
+                        && outcome instanceof Outcome.TooLate
+                        && command instanceof Command.OnKeyspace it
+                        && it.followsPrevious());
     }
 
     void fail(NoAnswerException failure) {

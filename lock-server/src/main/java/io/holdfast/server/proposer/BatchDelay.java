@@ -12,6 +12,8 @@ import java.time.Duration;
  * become rarer.
  *
  * <p>The clients of other protocols get each answer and send each request on its own, so many of them need longer.
+ *
+ * <p>It is not used while entries overlap. Over a distance, no caller comes back in time.
  */
 public final class BatchDelay {
     private static final long MAX_DELAY_NANOS = Duration.ofMillis(10).toNanos();

@@ -47,7 +47,7 @@ final class EntryAnswers {
         for (int i = 0; i < batch.size(); i++) {
             if (batch.operation(i) instanceof PendingOperation.Write write) {
                 Outcome outcome = applied.outcomes().get(command);
-                if (!(outcome instanceof Outcome.Deferred)) {
+                if (!batch.mustReturn(write.command(), outcome)) {
                     batch.setWork(i, table.workOfCommand(command));
                     answer(write, new Answer<>(outcome, table.appliedIndex(), table.clockNanos()), deliveries);
                 }

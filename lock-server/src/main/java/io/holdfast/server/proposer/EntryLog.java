@@ -23,6 +23,11 @@ public interface EntryLog {
      */
     CompletableFuture<Boolean> confirmLeadership();
 
+    /** {@return the round trip to a majority, in ns; 0 if it is not known} It must not wait. */
+    default long roundTripNanos() {
+        return 0;
+    }
+
     /** The fate of an entry. */
     enum Fate {
         /** The entry is in the logs of a majority, and applied on this node. */

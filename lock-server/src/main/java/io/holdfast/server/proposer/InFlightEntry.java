@@ -5,15 +5,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A log entry or barrier under way, and the operations that it answers. The lock of the proposer guards it. */
 final class InFlightEntry {
-    final long proposalId;
     final long sinceNanos;
     final Batch batch;
 
     /** Null for a barrier. */
     final @Nullable Entry entry;
-
-    /** Whether its callers have been told that the outcome is unknown. */
-    volatile boolean isOverdue;
 
     /** The lease time that the reads of a barrier see. */
     long readNanos;
@@ -21,10 +17,13 @@ final class InFlightEntry {
     /** Whether a majority has answered the heartbeats of a barrier. */
     boolean isConfirmed;
 
-    InFlightEntry(long proposalId, long sinceNanos, Batch batch, @Nullable Entry entry) {
-        this.proposalId = proposalId;
+    InFlightEntry(long sinceNanos, Batch batch, @Nullable Entry entry) {
         this.sinceNanos = sinceNanos;
         this.batch = batch;
         this.entry = entry;
+    }
+
+    boolean isBarrier() {
+        return entry == null;
     }
 }

@@ -1,6 +1,5 @@
 package io.holdfast.server.proposer;
 
-import io.holdfast.server.overload.FairWorkQueue;
 import io.holdfast.server.overload.FairWorkQueue.Taken;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,8 +16,8 @@ final class Inbox {
 
     private final ProposerConfig config;
 
-    private final FairWorkQueue<PendingOperation> renewals = new FairWorkQueue<>();
-    private final FairWorkQueue<PendingOperation> others = new FairWorkQueue<>();
+    private final InboxLane renewals = new InboxLane();
+    private final InboxLane others = new InboxLane();
 
     /**
      * The most reads and keyspace commands in the next entry, besides renewals. It keeps operations out that would only
@@ -41,6 +40,18 @@ final class Inbox {
         return size() == 0;
     }
 
+    /** {@return whether the next batch would have an operation} */
+    boolean hasOperations() {
+        return renewals.isReady() || others.isReady();
+    }
+
+    /** {@return whether it would have operations, and a round of heartbeats is enough for all of them} */
+    boolean hasOnlyReads() {
+        return hasOperations()
+                && !(renewals.isReady() && renewals.needsEntry())
+                && !(others.isReady() && others.needsEntry());
+    }
+
     long executedRenewals() {
         return executedRenewals;
     }
@@ -52,19 +63,16 @@ final class Inbox {
 
     /** Adds an operation, unless its queue is full. A client that has filled the queue does not keep others out. */
     boolean offer(PendingOperation pending) {
-        FairWorkQueue<PendingOperation> queue = queueOf(pending);
+        InboxLane queue = queueOf(pending);
         String client = pending.classification().client();
-        boolean hasRoom = queue.size() < config.maxQueuedCommands() * (queue.hasRequestOf(client) ? 1 : 2);
+        boolean hasRoom = queue.size() < config.maxQueuedCommands() * (queue.hasOperationOf(client) ? 1 : 2);
         if (hasRoom) {
-            queue.add(
-                    client,
-                    new FairWorkQueue.Item<>(
-                            pending, pending.bytes(), hasUnknownWork(pending) ? pending.kind() : null));
+            queue.add(pending, hasUnknownWork(pending) ? pending.kind() : null);
         }
         return hasRoom;
     }
 
-    private FairWorkQueue<PendingOperation> queueOf(PendingOperation pending) {
+    private InboxLane queueOf(PendingOperation pending) {
         return pending.classification().isRenewal() ? renewals : others;
     }
 
@@ -73,17 +81,24 @@ final class Inbox {
     }
 
     /**
-     * Removes the operations of the next entry. {@link #finish} must follow, unless they fail.
+     * Removes the operations of the next entry. {@link #finish} or {@link #forget} must follow.
      *
-     * @param maxOthers the most operations other than renewals
+     * @param maxOthers the most operations other than renewals, with those that are in flight
      */
     Batch takeBatch(int maxOthers) {
         Filling entry = new Filling();
-        entry.takeFrom(renewals, config.maxEntryCommands() / 2, config.maxEntryBytes() / 2, true);
-        int places = (int) Math.min(config.maxEntryCommands(), (long) entry.operations.size() + maxOthers);
-        entry.takeFrom(others, places, config.maxEntryBytes(), true);
-        entry.takeFrom(renewals, config.maxEntryCommands(), config.maxEntryBytes(), false);
-        entriesFullOfRenewals += renewals.isEmpty() ? 0 : 1;
+        boolean takesRenewals = renewals.isReady();
+        if (takesRenewals) {
+            entry.takeFrom(renewals, config.maxEntryCommands() / 2, config.maxEntryBytes() / 2, true);
+        }
+        if (others.isReady()) {
+            long places = (long) entry.operations.size() + maxOthers - others.inFlight();
+            entry.takeFrom(others, (int) Math.min(config.maxEntryCommands(), places), config.maxEntryBytes(), true);
+        }
+        if (takesRenewals) {
+            entry.takeFrom(renewals, config.maxEntryCommands(), config.maxEntryBytes(), false);
+        }
+        entriesFullOfRenewals += renewals.size() == 0 ? 0 : 1;
         return new Batch(entry.operations);
     }
 
@@ -94,7 +109,7 @@ final class Inbox {
         private int ofUnknownWork;
 
         /** Takes operations until the entry reaches a limit. With {@code takesOne}, the first one is always taken. */
-        void takeFrom(FairWorkQueue<PendingOperation> queue, int maxOperations, long maxBytes, boolean takesOne) {
+        void takeFrom(InboxLane queue, int maxOperations, long maxBytes, boolean takesOne) {
             boolean mustFit = takesOne;
             for (PendingOperation next = queue.peek(); next != null; next = queue.peek()) {
                 ofUnknownWork += hasUnknownWork(next) ? 1 : 0;
@@ -117,23 +132,46 @@ final class Inbox {
      * @param applyNanos how long the lock table needed for the entry; 0 if that is not known
      */
     void finish(Batch batch, long applyNanos) {
-        int returned = 0;
-        for (int i = batch.size() - 1; i >= 0; i--) {
-            if (!batch.hasRun(i)) {
-                queueOf(batch.operation(i)).putBack(batch.taken(i));
-                returned++;
-            }
+        if (!batch.end()) {
+            return;
         }
+        boolean hasReturned = false;
         int ofUnknownWork = 0;
         for (int i = 0; i < batch.size(); i++) {
+            PendingOperation operation = batch.operation(i);
             if (batch.hasRun(i)) {
-                PendingOperation done = batch.operation(i);
-                executedRenewals += done.classification().isRenewal() ? 1 : 0;
-                ofUnknownWork += hasUnknownWork(done) ? 1 : 0;
-                queueOf(done).charge(batch.taken(i), batch.work(i));
+                executedRenewals += operation.classification().isRenewal() ? 1 : 0;
+                ofUnknownWork += hasUnknownWork(operation) ? 1 : 0;
+                queueOf(operation).charge(batch.taken(i), batch.work(i));
+            } else {
+                hasReturned = true;
+                queueOf(operation).giveBack(batch.taken(i));
             }
         }
-        adaptLimit(ofUnknownWork, returned > 0, applyNanos);
+        resume();
+        adaptLimit(ofUnknownWork, hasReturned, applyNanos);
+    }
+
+    /** Must be called when the entry of a batch is applied, before its operations are answered. */
+    void applied(Batch batch) {
+        if (renewals.hasReturned() || others.hasReturned()) {
+            batch.setBehindReturned();
+        }
+    }
+
+    /** Ends a batch whose operations fail, unless it has ended already. */
+    void forget(Batch batch) {
+        if (batch.end()) {
+            for (int i = 0; i < batch.size(); i++) {
+                queueOf(batch.operation(i)).forget(batch.taken(i));
+            }
+            resume();
+        }
+    }
+
+    private void resume() {
+        renewals.resume();
+        others.resume();
     }
 
     /** Adapts {@link #maxOfUnknownWork} to the operations that have returned, and to the speed of this node. */

@@ -20,6 +20,11 @@ sealed interface PendingOperation {
 
     Classification classification();
 
+    /** {@return whether a round of heartbeats is not enough} */
+    default boolean needsEntry() {
+        return true;
+    }
+
     /** {@return receives its answer} */
     CompletableFuture<?> answer();
 

@@ -7,7 +7,6 @@ import io.holdfast.core.command.Outcome;
 import io.holdfast.core.keyspace.CommandLevels;
 import io.holdfast.core.model.FeatureLevel;
 import io.holdfast.server.overload.Classification;
-import io.holdfast.server.overload.RequestMemory;
 import io.holdfast.server.overload.Reservation;
 import io.holdfast.server.proposer.EntryLog.Fate;
 import io.holdfast.server.proposer.NoAnswerException.Why;
@@ -16,7 +15,6 @@ import io.holdfast.statemachine.codec.Entry;
 import io.holdfast.statemachine.ratis.ReplicaListener;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -32,19 +30,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the log entries of the leader: collects the commands of all connections while an entry is in flight, puts
- * them into the next one with the present lease time, and creates an entry without commands (a tick) when a lease is
- * due. See "The path of a request" and "Lease time" in {@code docs/contributors/architecture.md}.
+ * Creates the log entries of the leader: collects the commands of all connections, puts them into the next entry with
+ * the present lease time, and creates an entry without commands (a tick) when a lease is due. See "The path of a
+ * request" and "Lease time" in {@code docs/contributors/architecture.md}.
  *
- * <p>The {@link Inbox} decides which operations enter an entry, and {@link EntryAnswers} answers them.
+ * <p>The {@link EntryPipeline} decides when an entry can start, the {@link Inbox} which operations enter it, and
+ * {@link EntryAnswers} answers them. One thread appends all entries, so their lease times never fall within a term.
  *
  * <p>If only reads wait and no tick is due, a <em>barrier</em> takes the place of the entry: a round of heartbeats that
- * writes nothing. All earlier entries are applied by then, so the state contains whatever any node has answered.
+ * writes nothing.
  *
- * <p>Only one entry is in flight at a time. Several would not be faster, and Raft would not notice a lost majority
- * while its log is never idle. If an entry takes longer than the election timeout, its callers are told that the
- * outcome is unknown, and nothing new is accepted until the entry is decided. A barrier that takes so long is dropped,
- * because it has no outcome to wait for.
+ * <p>If an entry takes longer than the election timeout, the callers of all entries in flight are told that the outcome
+ * is unknown, and nothing new is accepted until these are decided.
  */
 public final class Proposer implements ReplicatedStore, ReplicaListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
@@ -52,9 +49,6 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     /** The thread tests its conditions at least this often, so that no wait depends on being woken. */
     private static final long MAX_PARK_NANOS = Duration.ofSeconds(1).toNanos();
-
-    /** For entries with up to this many operations, waking another thread costs more than the work. */
-    private static final int MAX_SMALL_ENTRY_COMMANDS = 4;
 
     private final ProposerConfig config;
     private final EntryLog log;
@@ -81,17 +75,17 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     private final Inbox inbox;
     private final BatchDelay delay = new BatchDelay();
     private volatile @Nullable LeaseClock clock; // not null exactly while this node leads
-    private volatile @Nullable InFlightEntry inFlight;
+    private final EntryPipeline pipeline;
     private OptionalLong nextDeadlineNanos = OptionalLong.empty();
     private long lastProposalId;
 
-    // When the thread last began to wait, and for how long.
+    /** See {@link EntryLog#roundTripNanos}. */
+    private long roundTripNanos;
+
+    // When the thread last began to wait, and for how long; 0 while it is awake.
     private long waitSinceNanos;
     private long waitNanos = Long.MAX_VALUE;
 
-    private boolean wasLastEntrySmall;
-    // True until the log has returned from its call. An entry that overtook this one could have an earlier lease time.
-    private boolean isAppending;
     private volatile boolean isDraining;
     private volatile boolean isStopping;
 
@@ -128,6 +122,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         this.answerThread = answerThread;
         this.answers = new EntryAnswers(answerThread, nanoTime, timer);
         this.inbox = new Inbox(config);
+        this.pipeline = new EntryPipeline(config.watchdog().toNanos());
         this.thread = new Thread(this::run, "holdfast-proposer");
     }
 
@@ -218,7 +213,6 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         Reservation memory = pending.classification().memory();
         memory.retain();
         var unused = pending.answer().whenComplete((answer, failure) -> memory.release());
-        InFlightEntry entry = null;
         lock.lock();
         try {
             refusal = refusal();
@@ -226,44 +220,23 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                 refusal = new NoAnswerException(
                         Why.OVERLOADED,
                         "queue full: " + config.maxQueuedCommands() + " commands are waiting; try again later");
-            } else if (refusal == null && inFlight == null && (inbox.size() == 1 || delay.isComplete(inbox.size()))) {
-                entry = startOrWake(pending); // otherwise the end of the entry in flight wakes the thread
+            } else if (refusal == null) {
+                wakeIfLate();
             }
         } finally {
             lock.unlock();
         }
         if (refusal != null) {
             pending.fail(refusal);
-        } else if (entry != null) {
-            send(entry);
         }
-    }
-
-    /**
-     * Starts a small entry that is due on the caller's thread, or else wakes the proposer's thread. Called with the
-     * lock held.
-     *
-     * @return the entry that the caller must send
-     */
-    private @Nullable InFlightEntry startOrWake(PendingOperation last) {
-        if (!wasLastEntrySmall
-                || inbox.size() > MAX_SMALL_ENTRY_COMMANDS
-                || last.bytes() > RequestMemory.SMALL_BYTES
-                || waker == null
-                || nanosToWait() > 0) {
-            wake();
-            return null;
-        }
-        InFlightEntry entry = startEntry();
-        wakeIfLate();
-        return entry;
     }
 
     /**
      * Waking a thread is costly. It is not needed if the thread wakes up in time by itself. Called with the lock held.
      */
     private void wakeIfLate() {
-        if (nanosToWait() < waitNanos - (nanoTime.getAsLong() - waitSinceNanos)) {
+        if (waitNanos > 0 && nanosToWait() < waitNanos - (nanoTime.getAsLong() - waitSinceNanos)) {
+            waitNanos = 0;
             wake();
         }
     }
@@ -276,12 +249,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         if (clock == null) {
             return new NoAnswerException(Why.NOT_LEADER, "this node is not the leader");
         }
-        return isOverdue() ? new NoAnswerException(Why.NOT_LEADER, NO_MAJORITY) : null;
-    }
-
-    private boolean isOverdue() {
-        InFlightEntry entry = inFlight;
-        return entry != null && entry.isOverdue;
+        return pipeline.isOverdue() ? new NoAnswerException(Why.NOT_LEADER, NO_MAJORITY) : null;
     }
 
     private void run() {
@@ -307,118 +275,124 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
      * @return the time until the next call, in ns, unless something arrives earlier
      */
     public long step() {
-        InFlightEntry entry;
-        boolean isConfirmed;
+        long roundTrip = log.roundTripNanos();
+        InFlightEntry confirmed;
+        InFlightEntry next;
         lock.lock();
         try {
-            checkOverdue();
-            long wait = nanosToWait();
-            if (wait > 0) {
-                waitSinceNanos = nanoTime.getAsLong();
-                waitNanos = wait;
-                return wait;
+            roundTripNanos = roundTrip;
+            failOverdue();
+            waitSinceNanos = nanoTime.getAsLong();
+            waitNanos = nanosToWait();
+            if (waitNanos > 0) {
+                return waitNanos;
             }
-            isConfirmed = inFlight != null;
-            entry = inFlight == null ? startEntry() : inFlight;
+            confirmed = pipeline.dueBarrier();
+            next = confirmed == null ? startNext() : null;
         } finally {
             lock.unlock();
         }
-        if (isConfirmed) {
-            answers.deliver(replica.read(table -> endBarrier(entry, table)));
-        } else {
-            send(entry);
+        if (confirmed != null) {
+            answers.deliver(replica.read(table -> endBarrier(confirmed, table)));
+        } else if (next != null && next.entry != null) {
+            append(next, next.entry);
+        } else if (next != null) {
+            confirmLeadership(next);
         }
         return 0;
     }
 
-    /** Called with the lock held. */
-    private InFlightEntry startEntry() {
-        LeaseClock leases = Objects.requireNonNull(clock);
-        delay.entryStarted(inbox.size());
-        // The backlog stays in the inbox, because requests are smaller than their answers (invariant I8).
-        Batch batch = inbox.takeBatch(2 * config.maxEntryCommands() - answers.backlog());
-        long leaseTimeNanos = leases.peek();
-        boolean isBarrier = batch.needsOnlyBarrier()
-                && leaseTimeNanos < nextDeadlineNanos.orElse(Long.MAX_VALUE)
-                && nanosUntilTick(leases) > 0;
-        long id = ++lastProposalId;
-        Entry entry = isBarrier
-                ? null
-                : new Entry(
-                        id,
-                        leases.stamp(),
-                        level.value < FeatureLevel.WALL_TIMES ? 0 : Math.max(0, wallTimeMillis.getAsLong()),
-                        batch.commands());
-        InFlightEntry next = new InFlightEntry(id, nanoTime.getAsLong(), batch, entry);
-        next.readNanos = leaseTimeNanos;
-        inFlight = next;
-        isAppending = true;
-        wasLastEntrySmall = batch.size() <= MAX_SMALL_ENTRY_COMMANDS;
-        return next;
+    /** {@return the time until the thread has something to do; 0 if that is now} Called with the lock held. */
+    private long nanosToWait() {
+        if (pipeline.dueBarrier() != null) {
+            return 0;
+        }
+        long now = nanoTime.getAsLong();
+        long untilStart = clock == null || pipeline.isOverdue()
+                ? Long.MAX_VALUE
+                : isBarrierEnough(clock)
+                        ? pipeline.nanosUntilBarrier(now, roundTripNanos)
+                        : nanosUntilEntry(clock, now);
+        return Math.min(untilStart, pipeline.nanosUntilOverdue(now));
     }
 
-    /** {@return the time until the next entry; 0 if it is due. Called with the lock held} */
-    private long nanosToWait() {
-        long now = nanoTime.getAsLong();
-        if (inFlight != null) {
-            if (inFlight.isConfirmed) {
-                return 0;
-            }
-            long untilOverdue = config.watchdog().toNanos() - (now - inFlight.sinceNanos);
-            return inFlight.isOverdue ? Long.MAX_VALUE : Math.max(1, untilOverdue);
+    private boolean isBarrierEnough(LeaseClock leases) {
+        return inbox.hasOnlyReads()
+                && leases.peek() < nextDeadlineNanos.orElse(Long.MAX_VALUE)
+                && nanosUntilTick(leases) > 0;
+    }
+
+    private long nanosUntilEntry(LeaseClock leases, long now) {
+        long untilDue = 0;
+        if (!inbox.hasOperations()) {
+            untilDue = nanosUntilTick(leases);
+        } else if (inbox.size() < config.maxEntryCommands() && !pipeline.overlaps(roundTripNanos)) {
+            untilDue = delay.nanosToWait(now, inbox.size());
         }
-        if (clock == null || isAppending) {
-            return Long.MAX_VALUE;
-        }
-        if (inbox.isEmpty()) {
-            return nanosUntilTick(clock);
-        }
-        return inbox.size() < config.maxEntryCommands() ? delay.nanosToWait(now, inbox.size()) : 0;
+        return Math.max(untilDue, pipeline.nanosUntilEntry(now, roundTripNanos));
     }
 
     private long nanosUntilTick(LeaseClock leases) {
-        return nextDeadlineNanos.isEmpty()
+        // An entry in flight that reaches the deadline ends the lease, and shows the next deadline.
+        return nextDeadlineNanos.isEmpty() || pipeline.reaches(nextDeadlineNanos.getAsLong())
                 ? Long.MAX_VALUE
                 : leases.nanosUntilTick(
                         nextDeadlineNanos.getAsLong(), config.tickMaxInterval().toNanos());
     }
 
-    private void send(InFlightEntry started) {
-        if (started.entry == null) {
-            confirmLeadership(started.proposalId);
-        } else {
-            append(started.entry);
+    /** {@return the entry or barrier that is due; null if something else was} Called with the lock held. */
+    private @Nullable InFlightEntry startNext() {
+        LeaseClock leases = clock;
+        if (leases == null || pipeline.isOverdue()) {
+            return null;
         }
+        long now = nanoTime.getAsLong();
+        long leaseTimeNanos = leases.peek();
+        boolean isBarrier = isBarrierEnough(leases);
+        if ((isBarrier ? pipeline.nanosUntilBarrier(now, roundTripNanos) : nanosUntilEntry(leases, now)) > 0) {
+            return null;
+        }
+        if (!isBarrier) {
+            delay.entryStarted(inbox.size());
+        }
+        // The backlog stays in the inbox, because requests are smaller than their answers (invariant I8).
+        Batch batch = inbox.takeBatch(2 * config.maxEntryCommands() - answers.backlog());
+        Entry entry = isBarrier
+                ? null
+                : new Entry(
+                        ++lastProposalId,
+                        leases.stamp(),
+                        level.value < FeatureLevel.WALL_TIMES ? 0 : Math.max(0, wallTimeMillis.getAsLong()),
+                        batch.commands());
+        InFlightEntry next = new InFlightEntry(now, batch, entry);
+        next.readNanos = leaseTimeNanos;
+        pipeline.add(next);
+        return next;
     }
 
-    private void confirmLeadership(long proposalId) {
+    private void confirmLeadership(InFlightEntry barrier) {
         CompletableFuture<Boolean> isLeader;
         try {
             isLeader = log.confirmLeadership();
         } catch (RuntimeException e) {
             LOG.error("The log failed to confirm that this node leads", e);
             isLeader = CompletableFuture.completedFuture(false);
-        } finally {
-            endAppending();
         }
         var unused = isLeader.whenComplete((isConfirmed, error) -> {
             if (error == null && isConfirmed) {
-                confirmed(proposalId);
+                confirmed(barrier);
             } else {
-                failInFlight(
-                        proposalId, () -> new NoAnswerException(Why.NOT_LEADER, "this node is no longer the leader"));
+                failInFlight(barrier, () -> new NoAnswerException(Why.NOT_LEADER, "this node is no longer the leader"));
             }
         });
     }
 
-    /** Leaves the reads to the proposer's thread, because the thread of the caller sends heartbeats. */
-    private void confirmed(long proposalId) {
+    /** Leaves the reads to the proposer's thread, because the thread of the caller receives the replies of a node. */
+    private void confirmed(InFlightEntry barrier) {
         lock.lock();
         try {
-            if (inFlight != null && inFlight.proposalId == proposalId) {
-                inFlight.isConfirmed = true;
-                wake();
-            }
+            pipeline.confirm(barrier, nanoTime.getAsLong());
+            wakeIfLate();
         } finally {
             lock.unlock();
         }
@@ -430,10 +404,11 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         long readNanos;
         lock.lock();
         try {
-            if (!barrier.equals(inFlight)) {
+            if (!pipeline.contains(barrier)) {
                 return deliveries;
             }
-            readNanos = barrier.readNanos;
+            // An entry that was in flight can have begun a short lease, which only a later entry ends.
+            readNanos = Math.min(barrier.readNanos, nextDeadlineNanos.orElse(Long.MAX_VALUE) - 1);
         } finally {
             lock.unlock();
         }
@@ -442,144 +417,95 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         return deliveries;
     }
 
-    /** Fails the operations of an entry or barrier, unless it has ended already. */
-    private void failInFlight(long proposalId, Supplier<NoAnswerException> failure) {
-        InFlightEntry entry;
-        lock.lock();
-        try {
-            entry = inFlight;
-            if (entry == null || entry.proposalId != proposalId) {
-                return;
-            }
-            end(entry, entry.batch.size());
-        } finally {
-            lock.unlock();
-        }
-        answerThread.execute(() -> entry.batch.fail(failure.get()));
-    }
-
-    private void append(Entry entry) {
+    private void append(InFlightEntry started, Entry entry) {
         CompletableFuture<Fate> fate;
         try {
             fate = log.append(entry);
         } catch (RuntimeException e) {
             LOG.error("The log failed to append entry {}", entry.proposalId(), e);
             fate = CompletableFuture.completedFuture(Fate.UNKNOWN);
-        } finally {
-            endAppending();
         }
         // A committed entry was already taken by onApplied.
         var unused = fate.whenComplete((end, error) -> failInFlight(
-                entry.proposalId(),
+                started,
                 () -> error == null && end == Fate.REFUSED
                         ? new NoAnswerException(Why.NOT_LEADER, "the leader changed before the command was in the log")
                         : leadershipLost()));
     }
 
-    private void endAppending() {
+    /** Fails the operations of an entry or barrier, unless it has ended already. */
+    private void failInFlight(InFlightEntry step, Supplier<NoAnswerException> failure) {
+        List<InFlightEntry> failed;
         lock.lock();
         try {
-            isAppending = false;
-            if (inFlight == null) {
-                wake(); // the entry has ended already, and the next one had to wait
+            failed = pipeline.fail(step, nanoTime.getAsLong());
+            if (failed.isEmpty()) {
+                return;
             }
+            failed.forEach(it -> inbox.forget(it.batch));
+            entryEnded.signalAll();
+            wakeIfLate();
         } finally {
             lock.unlock();
         }
+        answerThread.execute(() -> fail(failed, failure.get()));
+    }
+
+    private static void fail(List<InFlightEntry> steps, NoAnswerException failure) {
+        steps.forEach(it -> it.batch.fail(failure));
     }
 
     private static NoAnswerException leadershipLost() {
         return new NoAnswerException(Why.OUTCOME_UNKNOWN, "this node lost leadership while the command was under way");
     }
 
-    private static NoAnswerException noMajorityInTime() {
-        return new NoAnswerException(Why.OUTCOME_UNKNOWN, "no majority answered in time");
-    }
-
-    /** Ends an entry or barrier that has run, unless this node has lost leadership meanwhile. */
-    private void finish(InFlightEntry entry, long applyNanos, int answered) {
-        lock.lock();
-        try {
-            if (entry.equals(inFlight)) {
-                if (!entry.isOverdue) {
-                    inbox.finish(entry.batch, applyNanos);
-                }
-                end(entry, answered);
-            }
-        } finally {
-            lock.unlock();
-        }
-    }
-
     /**
-     * Lets the next entry start. Called with the lock held.
+     * Ends an entry or barrier that has run, unless this node has lost leadership meanwhile.
      *
      * @param answered how many callers get an answer now, and may send their next request
      */
-    private void end(InFlightEntry entry, int answered) {
-        inFlight = null;
-        long now = nanoTime.getAsLong();
-        long ofDoors = entry.entry == null
-                ? 0
-                : entry.entry.commands().stream()
-                        .filter(Command.OnKeyspace.class::isInstance)
-                        .count();
-        delay.entryEnded(now, now - entry.sinceNanos, answered, inbox.size(), (int) ofDoors);
-        entryEnded.signalAll();
-        if (inbox.isEmpty()) {
-            wakeIfLate();
-        } else {
-            wake();
-        }
-    }
-
-    /** Answers the callers if the entry or barrier in flight takes too long. Called with the lock held. */
-    private void checkOverdue() {
-        InFlightEntry entry = inFlight;
-        if (entry == null
-                || entry.isOverdue
-                || entry.isConfirmed
-                || nanoTime.getAsLong() - entry.sinceNanos < config.watchdog().toNanos()) {
-            return;
-        }
-        if (entry.entry == null) {
-            failInFlight(entry.proposalId, Proposer::noMajorityInTime);
-            return;
-        }
-        entry.isOverdue = true;
-        LOG.warn(
-                "No majority answered for {} ms: {} callers are told that the outcome is unknown",
-                config.watchdog().toMillis(),
-                entry.batch.size());
-        List<PendingOperation> notSent = inbox.takeAll();
-        answerThread.execute(() -> {
-            entry.batch.fail(noMajorityInTime());
-            notSent.forEach(it -> it.fail(new NoAnswerException(Why.NOT_LEADER, NO_MAJORITY)));
-            answers.failWaiters("no majority answers; repeat the request, which keeps its place in the queue");
-        });
-    }
-
-    /**
-     * Tells whether delivering the answers of an entry takes little time. Must be called before {@link #onApplied}.
-     *
-     * @param entry an entry that was just applied
-     * @param applied its results
-     * @return whether this node has created it, and it has a few commands and events. Answers to reads and to commands
-     *     of keyspaces can be large
-     */
-    public boolean hasFewAnswers(Entry entry, Applied applied) {
-        if (entry.commands().size() > MAX_SMALL_ENTRY_COMMANDS
-                || applied.events().size() > 2 * MAX_SMALL_ENTRY_COMMANDS) {
-            return false;
-        }
+    private void finish(InFlightEntry step, long applyNanos, int answered) {
         lock.lock();
         try {
-            return inFlight != null
-                    && inFlight.proposalId == entry.proposalId()
-                    && inFlight.batch.size() == entry.commands().size()
-                    && entry.commands().stream().noneMatch(Command.OnKeyspace.class::isInstance);
+            if (!pipeline.contains(step)) {
+                return;
+            }
+            long now = nanoTime.getAsLong();
+            pipeline.end(step, now);
+            inbox.finish(step.batch, applyNanos);
+            if (step.entry != null) {
+                long ofDoors = step.entry.commands().stream()
+                        .filter(Command.OnKeyspace.class::isInstance)
+                        .count();
+                delay.entryEnded(now, now - step.sinceNanos, answered, inbox.size(), (int) ofDoors);
+            }
+            entryEnded.signalAll();
+            wakeIfLate();
         } finally {
             lock.unlock();
+        }
+    }
+
+    /** Answers the callers of entries and barriers that take too long. Called with the lock held. */
+    private void failOverdue() {
+        List<InFlightEntry> late = pipeline.takeOverdue(nanoTime.getAsLong());
+        if (late.isEmpty()) {
+            return;
+        }
+        late.forEach(it -> inbox.forget(it.batch));
+        entryEnded.signalAll();
+        answerThread.execute(
+                () -> fail(late, new NoAnswerException(Why.OUTCOME_UNKNOWN, "no majority answered in time")));
+        if (pipeline.isOverdue()) {
+            LOG.warn(
+                    "No majority answered for {} ms: {} callers are told that the outcome is unknown",
+                    config.watchdog().toMillis(),
+                    late.stream().mapToInt(it -> it.batch.size()).sum());
+            List<PendingOperation> notSent = inbox.takeAll();
+            answerThread.execute(() -> {
+                notSent.forEach(it -> it.fail(new NoAnswerException(Why.NOT_LEADER, NO_MAJORITY)));
+                answers.failWaiters("no majority answers; repeat the request, which keeps its place in the queue");
+            });
         }
     }
 
@@ -598,10 +524,10 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         try {
             nextDeadlineNanos = table.nextDeadlineNanos();
             isLeader = clock != null;
-            if (inFlight != null) {
-                inFlight.readNanos = 0; // the entry can be from a later leader, whose lease clock is behind
+            own = pipeline.applied(entry.proposalId());
+            if (own != null) {
+                inbox.applied(own.batch);
             }
-            own = inFlight != null && inFlight.proposalId == entry.proposalId() ? inFlight : null;
         } finally {
             lock.unlock();
         }
@@ -630,7 +556,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     @Override
     public void onLeaderReady(long term, LockTable table) {
         updateFeatureLevel(table);
-        InFlightEntry undecided;
+        List<InFlightEntry> undecided;
         lock.lock();
         try {
             clock = new LeaseClock(
@@ -639,15 +565,12 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
                     config.failoverGrace().toNanos(),
                     config.tickMaxStep().toNanos());
             nextDeadlineNanos = table.nextDeadlineNanos();
-            // An entry of an earlier term is decided by now, but this node will not learn how.
-            undecided = inFlight;
-            inFlight = null;
+            // The entries of an earlier term are decided by now, but this node will not learn how.
+            undecided = takeInFlight();
         } finally {
             lock.unlock();
         }
-        if (undecided != null) {
-            answerThread.execute(() -> undecided.batch.fail(leadershipLost()));
-        }
+        answerThread.execute(() -> fail(undecided, leadershipLost()));
         wake();
         LOG.info("This node leads term {}, from log index {}", term, table.appliedIndex());
     }
@@ -655,24 +578,27 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
     @Override
     public void onNotLeader() {
         List<PendingOperation> notSent;
-        InFlightEntry undecided;
+        List<InFlightEntry> undecided;
         lock.lock();
         try {
             clock = null;
+            undecided = takeInFlight();
             notSent = inbox.takeAll();
-            undecided = inFlight;
-            inFlight = null;
             entryEnded.signalAll();
         } finally {
             lock.unlock();
         }
         answerThread.execute(() -> {
             notSent.forEach(it -> it.fail(new NoAnswerException(Why.NOT_LEADER, "this node is no longer the leader")));
-            if (undecided != null) {
-                undecided.batch.fail(leadershipLost());
-            }
+            fail(undecided, leadershipLost());
             answers.failWaiters("the leader changed; repeat the request, which keeps its place in the queue");
         });
+    }
+
+    private List<InFlightEntry> takeInFlight() {
+        List<InFlightEntry> all = pipeline.takeAll();
+        all.forEach(it -> inbox.forget(it.batch));
+        return all;
     }
 
     /** {@return the number of renewals that this node has executed as the leader} */
@@ -696,7 +622,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
 
     /** {@return whether this node leads and accepts commands} */
     public boolean isLeading() {
-        return !isStopping && !isDraining && clock != null && !isOverdue();
+        return !isStopping && !isDraining && clock != null && !pipeline.isOverdue();
     }
 
     /**
@@ -711,7 +637,7 @@ public final class Proposer implements ReplicatedStore, ReplicaListener, AutoClo
         lock.lockInterruptibly();
         try {
             isDraining = true;
-            while (clock != null && (inFlight != null || !inbox.isEmpty())) {
+            while (clock != null && !(pipeline.isEmpty() && inbox.isEmpty())) {
                 if (left <= 0) {
                     return false;
                 }

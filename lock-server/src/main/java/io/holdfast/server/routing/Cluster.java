@@ -16,6 +16,11 @@ public interface Cluster {
         return "";
     }
 
+    /** {@return how long a command is in the network after it has reached this node, in ns; 0 if that is not known} */
+    default long forwardTripNanos() {
+        return 0;
+    }
+
     /** Reports that the client address of a member leads to another node. */
     default void reportWrongPeer(String reason) {}
 

@@ -209,6 +209,11 @@ public final class LeaderRouter {
         }
     }
 
+    /** {@return see {@link Cluster#forwardTripNanos}} */
+    public long forwardTripNanos() {
+        return cluster.forwardTripNanos();
+    }
+
     /** Sends a request of this node itself to another member, whether that leads or not. */
     public <Q, A> CompletionStage<A> ask(
             Cluster.Member member, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
@@ -494,7 +499,7 @@ public final class LeaderRouter {
 
         /**
          * An acquire that waits for a lock would keep its place for too long, and so would the expensive commands of a
-         * door. A connection of a door has only one call under way anyway.
+         * door. A connection of a door has only one large call under way anyway.
          */
         boolean needsWindow() {
             return !isForwarded

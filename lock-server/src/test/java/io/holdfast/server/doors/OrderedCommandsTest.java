@@ -35,13 +35,54 @@ class OrderedCommandsTest {
     private final RuntimeException noLeader = ApiException.because(ErrorReason.NO_LEADER, "test");
 
     @Test
-    void later_commands_wait_and_are_sent_together() {
+    void commands_do_not_wait_for_earlier_answers_until_many_calls_are_under_way() {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
+        path.increment(OrderedCommands.MAX_CALLS + 2);
+        CompletableFuture<RedisReply> last = path.increment();
+        assertThat(path.calls).hasSize(OrderedCommands.MAX_CALLS);
+
+        path.next().answer();
+
+        assertThat(path.calls.getLast().commands).hasSize(3);
+        path.answerAll();
+        assertThat(last).isCompletedWithValue(new RedisReply.Int(OrderedCommands.MAX_CALLS + 3));
+    }
+
+    @Test
+    void a_large_backlog_waits_until_all_calls_have_ended() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        path.increment(OrderedCommands.MAX_CALLS + 100);
+
+        for (int i = 0; i < OrderedCommands.MAX_CALLS; i++) {
+            assertThat(path.next().answer().commands).hasSize(1);
+        }
+        path.increment(1);
+
+        assertThat(path.calls)
+                .singleElement()
+                .satisfies(it -> assertThat(it.commands).hasSize(100));
+    }
+
+    @Test
+    void a_command_that_has_passed_another_is_repeated_after_it() {
+        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        List<CompletableFuture<RedisReply>> replies = List.of(path.increment(), path.increment(), path.increment());
+
+        path.calls.removeLast().answer();
+        path.answerAll();
+        path.pass(OrderedCommands.RETRY_PAUSE);
+        path.answerAll();
+
+        assertThat(numbers(replies)).containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
+    void beside_older_nodes_later_commands_wait_and_are_sent_together() {
+        FakePath path = new FakePath(FeatureLevel.FORWARDED_CLIENTS - 1);
         List<CompletableFuture<RedisReply>> replies = List.of(path.increment(), path.increment(), path.increment());
 
         assertThat(path.next().answer().commands).hasSize(1);
         assertThat(path.next().answer().commands).hasSize(2);
-
         assertThat(numbers(replies)).containsExactly(1L, 2L, 3L);
         assertThat(path.calls).isEmpty();
     }
@@ -49,6 +90,7 @@ class OrderedCommandsTest {
     @Test
     void threads_that_share_the_connection_send_together_but_wait_no_longer_than_the_last_call_took() {
         FakePath path = new FakePath(FeatureLevel.NEWEST);
+        path.isDistant = false;
         path.increment(5);
         path.pass(Duration.ofMillis(2));
         path.next().answer();
@@ -105,6 +147,7 @@ class OrderedCommandsTest {
         CompletableFuture<RedisReply> second = path.increment();
 
         path.next().apply().fail(unknown);
+        path.next().fail(unknown);
         path.pass(OrderedCommands.RETRY_PAUSE);
         path.next().answer();
 
@@ -262,7 +305,7 @@ class OrderedCommandsTest {
 
     @Test
     void commands_with_different_permissions_are_not_sent_together() {
-        FakePath path = new FakePath(FeatureLevel.NEWEST);
+        FakePath path = new FakePath(FeatureLevel.FORWARDED_CLIENTS - 1);
         var unused = List.of(path.increment(), path.increment(), path.submit(Context.ROOT.fork(), false));
         path.next().answer();
 
@@ -288,6 +331,7 @@ class OrderedCommandsTest {
                     replies.add(path.increment());
                 } else if (kind == 7) {
                     path.isLeader = random.nextBoolean();
+                    path.isDistant = random.nextInt(4) > 0;
                 } else if (kind == 6 && !late.isEmpty()) {
                     late.remove(random.nextInt(late.size())).apply();
                 } else if (!path.calls.isEmpty()) {
@@ -372,6 +416,7 @@ class OrderedCommandsTest {
         final List<Boolean> wereRenewals = new ArrayList<>();
         final List<Timer> timers = new ArrayList<>();
         boolean isLeader;
+        boolean isDistant = true;
         long nanos;
 
         FakePath(int level) {
@@ -421,6 +466,12 @@ class OrderedCommandsTest {
             }
         }
 
+        void answerAll() {
+            while (!calls.isEmpty()) {
+                next().answer();
+            }
+        }
+
         void catchUp() {
             while (!notAppliedHere.isEmpty()) {
                 notAppliedHere.removeFirst().run();
@@ -457,6 +508,11 @@ class OrderedCommandsTest {
         public CompletionStage<List<Outcome>> execute(List<Command.OnKeyspace> batch, Classification classification) {
             wereRenewals.add(classification.isRenewal());
             return new Call(this, batch).result;
+        }
+
+        @Override
+        public boolean overlapsCalls() {
+            return isDistant && table.featureLevel() >= FeatureLevel.FORWARDED_CLIENTS;
         }
 
         @Override

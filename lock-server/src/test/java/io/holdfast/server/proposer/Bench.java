@@ -43,6 +43,7 @@ final class Bench implements EntryLog, Replica {
     final Proposer proposer;
     private final List<Planned> timers = new ArrayList<>();
     Executor answers = Runnable::run;
+    long roundTripNanos;
     long wallTimeMillis = 1_797_638_400_000L;
     private long now = 5_000_000_000L;
     private long lastIndex;
@@ -80,6 +81,11 @@ final class Bench implements EntryLog, Replica {
     public CompletableFuture<Boolean> confirmLeadership() {
         rounds.add(new CompletableFuture<>());
         return rounds.getLast();
+    }
+
+    @Override
+    public long roundTripNanos() {
+        return roundTripNanos;
     }
 
     /** A majority answers the last round of heartbeats; the proposer continues. */
@@ -123,8 +129,13 @@ final class Bench implements EntryLog, Replica {
 
     /** The last entry is committed and applied; the proposer continues. */
     void commit() {
-        apply(log.get(log.size() - 1));
-        fates.get(fates.size() - 1).complete(Fate.COMMITTED);
+        commit(log.size() - 1);
+    }
+
+    /** Does the same for the entry at a place of {@link #log}. */
+    void commit(int place) {
+        apply(log.get(place));
+        fates.get(place).complete(Fate.COMMITTED);
         settle();
     }
 

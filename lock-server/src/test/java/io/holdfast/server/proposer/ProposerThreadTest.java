@@ -8,14 +8,13 @@ import io.holdfast.core.model.Position;
 import io.holdfast.core.model.SessionId;
 import io.holdfast.statemachine.codec.Entry;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests which thread appends an entry, with the proposer's real thread and clock. */
+/** Tests when entries are appended, with the proposer's real thread and clock. */
 class ProposerThreadTest {
     private static final Command SMALL = new Command.CloseSession(new SessionId(1, 2));
 
@@ -70,16 +69,7 @@ class ProposerThreadTest {
     }
 
     @Test
-    void a_single_caller_appends_its_small_entry_itself() throws InterruptedException {
-        start(Duration.ofHours(1));
-
-        var unused = proposer.submit(SMALL);
-
-        assertThat(log.take().by()).isSameAs(Thread.currentThread());
-    }
-
-    @Test
-    void no_entry_of_a_later_term_overtakes_an_entry_whose_caller_is_slow() throws InterruptedException {
+    void no_entry_of_a_later_term_overtakes_an_entry_whose_append_is_slow() throws InterruptedException {
         start(Duration.ofHours(1));
         Command later = new Command.CloseSession(new SessionId(3, 4));
         duringAppend = () -> {
@@ -96,16 +86,7 @@ class ProposerThreadTest {
     }
 
     @Test
-    void a_large_command_is_left_to_the_thread_of_the_proposer() throws InterruptedException {
-        start(Duration.ofHours(1));
-
-        var unused = proposer.submit(new Command.RenewSessions(Collections.nCopies(1_000, new SessionId(1, 2))));
-
-        assertThat(log.take().by().getName()).isEqualTo("holdfast-proposer");
-    }
-
-    @Test
-    void an_entry_that_its_caller_has_appended_becomes_overdue_too() throws InterruptedException {
+    void an_entry_becomes_overdue_without_another_request() throws InterruptedException {
         start(Duration.ofMillis(1));
 
         assertThat(proposer.submit(SMALL))

@@ -312,8 +312,6 @@ public final class LockStateMachine extends BaseStateMachine {
             throw e instanceof UnreadableRecordException
                     ? stop(failure + e.getMessage(), null)
                     : stop(failure + e + WAY_OUT, e);
-        } finally {
-            listener.afterApplied();
         }
         return CompletableFuture.completedFuture(Message.EMPTY);
     }

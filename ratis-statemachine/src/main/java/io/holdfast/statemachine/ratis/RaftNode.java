@@ -7,6 +7,7 @@ import io.holdfast.statemachine.disk.DiskState;
 import io.holdfast.statemachine.ratis.config.RaftNodeConfig;
 import io.holdfast.statemachine.ratis.config.RaftPeers;
 import io.holdfast.statemachine.ratis.config.RaftSettings;
+import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.folder.GroupFolder;
 import io.holdfast.statemachine.ratis.folder.GroupFolderSync;
 import io.holdfast.statemachine.ratis.folder.PendingData;
@@ -22,7 +23,6 @@ import io.holdfast.statemachine.ratis.members.PeerProbe;
 import io.holdfast.statemachine.ratis.members.RemovalCheck;
 import io.holdfast.statemachine.ratis.members.RemovedException;
 import io.holdfast.statemachine.ratis.snapshot.SnapshotTaken;
-import io.holdfast.statemachine.ratis.wire.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.wire.PeerCheck;
 import io.holdfast.statemachine.ratis.wire.PeerRpc;
 import io.holdfast.statemachine.ratis.wire.RaftPortCounts;
@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.LeaderInfoProto;
@@ -186,6 +187,7 @@ public final class RaftNode implements AutoCloseable {
                 identity,
                 new WrongPeers(System::nanoTime),
                 new HeartbeatRounds(),
+                new AtomicLong(),
                 stateMachine::awaitsCommits);
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(config.nodeId()))
@@ -304,6 +306,16 @@ public final class RaftNode implements AutoCloseable {
             LOG.debug("Raft is closed", e);
             return CompletableFuture.completedFuture(false);
         }
+    }
+
+    /** {@return the round trip from this node to a majority, in ns; 0 if it is not known} It never waits. */
+    public long roundTripNanos() {
+        return port.rounds().roundTripNanos();
+    }
+
+    /** {@return how long a command that this node forwards is in the network, in ns; 0 if no leader has told it} */
+    public long forwardTripNanos() {
+        return port.forwardTripNanos().get();
     }
 
     private static boolean requireSuccess(RaftClientReply reply) {

@@ -31,9 +31,6 @@ public interface ReplicaListener {
         return false;
     }
 
-    /** Follows each {@link #onApplied} on the same thread, when other threads can use the lock table again. */
-    default void afterApplied() {}
-
     /**
      * The lock table was replaced by that of a snapshot: when the node starts, or when the leader has sent a snapshot
      * because this node was too far behind. There are no calls for the entries that led to this state.

@@ -95,6 +95,21 @@ public final class ReplicaCheck {
         }
     }
 
+    /**
+     * A leader creates an entry while others are undecided. It must stop when these are overdue, because Ratis does not
+     * notice a lost majority while its log is busy.
+     *
+     * @param overdueNanos for how long the oldest entry has been overdue; negative if it is not
+     */
+    public void createsFurther(int node, long overdueNanos) {
+        if (overdueNanos > 0) {
+            violations.add(
+                    "idle without a majority",
+                    name(node) + " creates an entry " + overdueNanos / 1_000_000
+                            + " ms after an earlier one was overdue");
+        }
+    }
+
     /** {@return the number of elections with a leader} */
     public long elections() {
         return leaders.size();

@@ -61,8 +61,11 @@ final class Server implements Machine, EntryLog, Replica {
     private long appliedIndex;
     private boolean isApplying;
 
-    /** Since when the proposer has been able to create the next entry, in true time. */
+    /** When the last entry was applied, in true time. */
     private long freeSince;
+
+    /** Since when the oldest undecided entry has been the oldest, by the clock of the host. */
+    private long oldestSince;
 
     private Runnable cancelNextStep = () -> {};
 
@@ -91,9 +94,7 @@ final class Server implements Machine, EntryLog, Replica {
                 random.any(),
                 Runnable::run,
                 this::runLater);
-        if (random.between(0, 1) == 0) {
-            proposer.start(this::wake); // a caller then appends a small entry itself
-        }
+        proposer.start(this::wake);
     }
 
     private LockTable restored(TableSnapshot from) {
@@ -134,7 +135,7 @@ final class Server implements Machine, EntryLog, Replica {
     // ---- the proposer's thread
 
     /** The proposer may have something to do. */
-    void wake() {
+    private void wake() {
         stepAfter(random.between(0, THREAD_NANOS));
     }
 
@@ -158,9 +159,17 @@ final class Server implements Machine, EntryLog, Replica {
     @Override
     public CompletableFuture<Fate> append(Entry entry) {
         renewals.creates(entry.commands());
-        table.nextDeadlineNanos()
-                .ifPresent(due -> checks.creates(
-                        id, entry.leaseTimeNanos() - due, host.trueNow() - Math.max(freeSince, host.resumedAt())));
+        if (undecided.isEmpty()) {
+            oldestSince = host.nanoTime();
+            long freeNanos = host.trueNow() - Math.max(freeSince, host.resumedAt());
+            table.nextDeadlineNanos().ifPresent(due -> checks.creates(id, entry.leaseTimeNanos() - due, freeNanos));
+        } else if (raft().leader() == id) {
+            checks.createsFurther(
+                    id,
+                    host.nanoTime()
+                            - oldestSince
+                            - settings.proposer().watchdog().toNanos());
+        }
         long index = raft().append(EntryCodec.encode(entry));
         if (index == 0) {
             return CompletableFuture.completedFuture(Fate.REFUSED);
@@ -175,14 +184,14 @@ final class Server implements Machine, EntryLog, Replica {
         if (raft().leader() != id) {
             return CompletableFuture.completedFuture(false);
         }
-        freeSince = host.trueNow() + settings.proposer().watchdog().toNanos(); // unless a majority answers earlier
         CompletableFuture<Boolean> isLeader = new CompletableFuture<>();
-        raft().confirmLeadership(() -> {
-            freeSince = host.trueNow();
-            isLeader.complete(true);
-            wake();
-        });
+        raft().confirmLeadership(() -> isLeader.complete(true));
         return isLeader;
+    }
+
+    @Override
+    public long roundTripNanos() {
+        return raft().roundTripNanos();
     }
 
     @Override
@@ -199,9 +208,6 @@ final class Server implements Machine, EntryLog, Replica {
         while (appliedIndex < raft().commitIndex()) {
             apply(raft().entry(appliedIndex + 1));
         }
-        if (raft().leader() == id) {
-            wake();
-        }
     }
 
     private void apply(LogEntry logged) {
@@ -217,6 +223,7 @@ final class Server implements Machine, EntryLog, Replica {
             proposer.onApplied(entry, applied, table);
             CompletableFuture<Fate> fate = undecided.remove(logged.index());
             if (fate != null) {
+                oldestSince = host.nanoTime();
                 fate.complete(Fate.COMMITTED);
             }
         }
@@ -257,7 +264,6 @@ final class Server implements Machine, EntryLog, Replica {
     private void raiseFeatureLevel(long term) {
         if (raft().leads(term) && table.featureLevel() < FeatureLevel.NEWEST) {
             var unused = proposer.submit(new Command.RaiseFeatureLevel(FeatureLevel.NEWEST));
-            wake();
             host.after(RAISE_INTERVAL_NANOS, () -> raiseFeatureLevel(term));
         }
     }

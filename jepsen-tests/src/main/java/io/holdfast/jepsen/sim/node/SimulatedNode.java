@@ -123,6 +123,5 @@ public final class SimulatedNode {
                 answer.accept(new Reply.Failed<>(!isDefinite, leader, String.valueOf(failure.getMessage())));
             }
         });
-        now.server.wake();
     }
 }

@@ -14,6 +14,7 @@ import io.holdfast.jepsen.sim.raft.RaftPeer;
 import io.holdfast.jepsen.sim.world.SimulatedHost;
 import io.holdfast.server.proposer.Proposer;
 import io.holdfast.server.proposer.ReplicatedStore.Answer;
+import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,19 +41,32 @@ final class Advices {
         }
     }
 
-    /** The leader forgets that a request must be repeated. */
+    /** A request without an answer is not repeated, so a new one takes its place. */
     static final class ForgetsRequest {
-        @Advice.OnMethodExit
-        static void exit(@Advice.Return(readOnly = false) @Nullable Object unanswered) {
-            unanswered = null;
+        @Advice.OnMethodEnter
+        static void enter(@Advice.Argument(value = 1, readOnly = false) boolean isRepeated) {
+            isRepeated = false;
         }
     }
 
-    /** A new request replaces one without an answer. */
-    static final class BeginsAnyway {
+    /** The newest request under way becomes the oldest. */
+    static final class NewestFirst {
         @Advice.OnMethodEnter
-        static void enter(@Advice.FieldValue(value = "unanswered", readOnly = false) @Nullable Object unanswered) {
-            unanswered = null;
+        static void enter(@Advice.FieldValue("underWay") Deque<Object> underWay) {
+            underWay.addFirst(underWay.removeLast());
+        }
+    }
+
+    /** The lease clock returns its last value. */
+    static final class PreviousStamp {
+        @Advice.OnMethodEnter
+        static long enter(@Advice.FieldValue("stampNanos") long stampNanos) {
+            return stampNanos;
+        }
+
+        @Advice.OnMethodExit
+        static void exit(@Advice.Enter long previous, @Advice.Return(readOnly = false) long stamp) {
+            stamp = previous;
         }
     }
 

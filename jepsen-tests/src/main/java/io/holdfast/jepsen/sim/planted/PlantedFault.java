@@ -57,9 +57,17 @@ public enum PlantedFault {
             new Break("io.holdfast.server.overload.Classification", "isRenewal", Advices.ReturnsFalse.class)),
     LENGTHENS_REPEATED_REQUESTS(
             "a leader adds entries to a request that it repeats, and a follower takes it for the first",
-            new Break("io.holdfast.statemachine.ratis.wire.AppendSequence", "unanswered", Advices.ForgetsRequest.class),
-            new Break("io.holdfast.statemachine.ratis.wire.AppendSequence", "begin", Advices.BeginsAnyway.class),
+            new Break("io.holdfast.statemachine.ratis.flow.AppendSequence", "withdraw", Advices.ForgetsRequest.class),
             new Break("io.holdfast.jepsen.sim.raft.RaftPeer", "mustWait", Advices.ReturnsFalse.class)),
+    TAKES_A_REPLY_FOR_A_LATER_REQUEST(
+            "a leader takes a reply for that to its newest request",
+            new Break("io.holdfast.statemachine.ratis.flow.AppendSequence", "takeAnswered", Advices.NewestFirst.class)),
+    STAMPS_WITH_THE_PREVIOUS_TIME(
+            "an entry gets the lease time at which the previous one started",
+            new Break("io.holdfast.server.proposer.LeaseClock", "stamp", Advices.PreviousStamp.class)),
+    APPENDS_WITHOUT_A_MAJORITY(
+            "a leader creates further entries although no majority answers",
+            new Break("io.holdfast.server.proposer.EntryPipeline", "isOverdue", Advices.ReturnsFalse.class)),
     BELIEVES_FROM_THE_ANSWER_ON(
             "a client counts its deadline from the time of the answer",
             new Break("io.holdfast.client.internal.lease.LocalLease", "<init>", Advices.CountsFromNow.class)),

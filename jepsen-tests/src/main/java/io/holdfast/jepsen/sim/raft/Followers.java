@@ -31,6 +31,10 @@ final class Followers {
         return next[peer];
     }
 
+    void continueAt(int peer, long index) {
+        next[peer] = index;
+    }
+
     void heard(int peer, long nowNanos) {
         answeredAt[peer] = nowNanos;
     }

@@ -24,6 +24,10 @@ public final class RaftGroup {
         return peers.length;
     }
 
+    long roundTripNanos() {
+        return network.shortestRoundTripNanos();
+    }
+
     RaftTimes times() {
         return times;
     }

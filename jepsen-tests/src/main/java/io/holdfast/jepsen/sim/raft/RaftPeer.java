@@ -2,13 +2,14 @@ package io.holdfast.jepsen.sim.raft;
 
 import io.holdfast.jepsen.sim.world.SeededRandom;
 import io.holdfast.jepsen.sim.world.SimulatedHost;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One peer of a Raft group, from its start to its crash. It elects leaders, replicates the log, and sends snapshots to
@@ -59,10 +60,14 @@ public final class RaftPeer {
     private final Followers followers;
     private final List<Sender> senders = new ArrayList<>();
 
-    // The latest round of heartbeats, one bit for each peer that has answered it, and who waits for a majority.
+    // The number of the latest round of heartbeats, and the rounds that have no majority yet.
     private long round;
-    private long confirmations;
-    private @Nullable Runnable onConfirmed;
+    private final List<OpenRound> openRounds = new ArrayList<>();
+
+    private record OpenRound(long number, Set<Integer> confirming, Runnable then) {}
+
+    /** The requests that wait until earlier ones are written, as in a connection. */
+    private final Queue<Message.Append> unread = new ArrayDeque<>();
 
     /** The first indexes of the requests whose entries are being written. */
     private final Set<Long> writing = new HashSet<>();
@@ -127,18 +132,21 @@ public final class RaftPeer {
             }
         });
         for (int other : others) {
-            sendTo(other, false);
+            sendTo(other);
         }
         return entry.index();
     }
 
-    /** Runs an action when a majority has answered that it is still the leader, unless another round starts before. */
+    /** Runs an action when a majority has answered that it is still the leader. */
     public void confirmLeadership(Runnable then) {
-        round++;
-        confirmations = 0;
-        onConfirmed = then;
+        openRounds.add(new OpenRound(++round, new HashSet<>(), then));
         askForConfirmation();
         count(new Message.Confirmed(term, id, term, round));
+    }
+
+    /** {@return the shortest round trip to a majority, in ns} */
+    public long roundTripNanos() {
+        return others.length == 0 ? 0 : group.roundTripNanos();
     }
 
     private void askForConfirmation() {
@@ -148,12 +156,12 @@ public final class RaftPeer {
     }
 
     private void count(Message.Confirmed answer) {
-        Runnable then = onConfirmed;
-        if (then != null && leads(answer.askedTerm()) && answer.round() == round) {
-            confirmations |= 1L << answer.from();
-            if (2 * Long.bitCount(confirmations) > others.length + 1) {
-                onConfirmed = null;
-                then.run();
+        for (OpenRound open : List.copyOf(openRounds)) {
+            if (leads(answer.askedTerm()) && open.number <= answer.round()) {
+                open.confirming.add(answer.from());
+                if (2 * open.confirming.size() > others.length + 1 && openRounds.remove(open)) {
+                    open.then.run();
+                }
             }
         }
     }
@@ -181,9 +189,10 @@ public final class RaftPeer {
             } else {
                 for (int other : others) {
                     group.send(id, other, senders.get(other).heartbeat(term, id, log, commit));
-                    sendTo(other, true);
+                    senders.get(other).tick();
+                    sendTo(other);
                 }
-                if (onConfirmed != null) {
+                if (!openRounds.isEmpty()) {
                     askForConfirmation();
                 }
             }
@@ -319,7 +328,7 @@ public final class RaftPeer {
         role = Role.FOLLOWER;
         leader = newLeader;
         if (isDeposed) {
-            onConfirmed = null;
+            openRounds.clear();
             waitForLeader();
             machine.deposed();
         }
@@ -327,8 +336,8 @@ public final class RaftPeer {
 
     // ---- replication
 
-    private void sendTo(int other, boolean isTimeout) {
-        Message next = senders.get(other).next(term, id, log, commit, isTimeout);
+    private void sendTo(int other) {
+        Message next = senders.get(other).next(term, id, log, commit);
         if (next != null) {
             group.send(id, other, next);
         }
@@ -342,7 +351,8 @@ public final class RaftPeer {
         hear(append);
         boolean isHeartbeat = append.entries().isEmpty();
         if (!isHeartbeat && mustWait()) {
-            return; // the leader repeats the request
+            unread.add(append);
+            return;
         }
         if (!log.has(append.previousIndex(), append.previousTerm())) {
             long mayMatch = Math.min(append.previousIndex() - 1, log.lastIndex());
@@ -372,6 +382,9 @@ public final class RaftPeer {
         Runnable written = () -> {
             writing.remove(first);
             confirm(append);
+            while (!mustWait() && !unread.isEmpty()) {
+                take(unread.remove());
+            }
         };
         if (log.merge(append.entries())) {
             save(written);
@@ -428,7 +441,7 @@ public final class RaftPeer {
         followers.heard(reply.from(), host.nanoTime());
         taking.accept(senders.get(reply.from()));
         advance();
-        sendTo(reply.from(), false);
+        sendTo(reply.from());
     }
 
     /** Commits the entries that a majority has on disk, if they are from this term (section 5.4.2). */

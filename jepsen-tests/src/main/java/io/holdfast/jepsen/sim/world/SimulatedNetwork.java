@@ -10,6 +10,7 @@ import java.util.List;
 public final class SimulatedNetwork {
     private final Timeline time;
     private final SeededRandom random;
+    private final long distanceNanos;
     private final long usualNanos;
     private final List<SimulatedHost> hosts = new ArrayList<>();
 
@@ -22,11 +23,13 @@ public final class SimulatedNetwork {
      * Creates a network without faults.
      *
      * @param size the highest number of hosts
-     * @param usualNanos the usual delay of a message
+     * @param distanceNanos the part of the delay of a message that never changes
+     * @param usualNanos the usual time that a message needs besides that
      */
-    public SimulatedNetwork(Timeline time, SeededRandom random, int size, long usualNanos) {
+    public SimulatedNetwork(Timeline time, SeededRandom random, int size, long distanceNanos, long usualNanos) {
         this.time = time;
         this.random = random;
+        this.distanceNanos = distanceNanos;
         this.usualNanos = usualNanos;
         this.cuts = new int[size][size];
     }
@@ -42,12 +45,17 @@ public final class SimulatedNetwork {
         return hosts.size();
     }
 
+    /** {@return the shortest time of a message and its reply, in ns} */
+    public long shortestRoundTripNanos() {
+        return 2 * (distanceNanos + usualNanos / 4);
+    }
+
     /** Sends a message, which can be lost. */
     public void send(int from, int to, Runnable delivery) {
         if (cuts[from][to] > 0 || (badness > 0 && random.oneIn(8))) {
             return;
         }
-        long delay = random.about(badness > 0 ? 200 * usualNanos : usualNanos);
+        long delay = distanceNanos + random.about(badness > 0 ? 200 * usualNanos : usualNanos);
         time.after(delay, () -> hosts.get(to).receive(delivery));
     }
 

@@ -1,20 +1,26 @@
 package io.holdfast.statemachine.ratis.wire;
 
+import io.holdfast.statemachine.ratis.flow.AppendSequence;
+import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
+import io.holdfast.statemachine.ratis.flow.Pace;
+import io.holdfast.statemachine.ratis.flow.RoundTripMeter;
 import java.io.IOException;
+import java.net.ProtocolException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.UUID;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppenderBase;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.Timestamp;
@@ -23,9 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the leader's log entries and snapshots to one follower. One request is in flight at a time; entries that arrive
- * meanwhile share the next one, so requests grow with the load. {@link AppendSequence} decides what is repeated and
- * what a reply means.
+ * Sends the leader's log entries and heartbeats to one follower, on an {@link AppendPipe}. {@link Pace} decides when
+ * entries are sent, and {@link AppendSequence} what is repeated and what a reply means. As in the gRPC appender of
+ * Ratis, the next index of the follower grows when entries are sent, and its match index when they are confirmed.
  *
  * <p>A follower's disk can be slow, and a snapshot takes time. While the sender waits for such a reply, heartbeats go
  * over another connection. Otherwise the follower would become a candidate, and the leader would give up its role.
@@ -39,6 +45,9 @@ final class PeerAppender extends LogAppenderBase {
     /** A commit is reported with the next entries. If there are none after this time, it gets its own request. */
     private static final long COMMIT_DELAY_NANOS = Duration.ofMillis(5).toNanos();
 
+    /** However many entries are sent, a heartbeat measures the round trip this often. */
+    private static final long METER_INTERVAL_NANOS = Duration.ofMillis(500).toNanos();
+
     /** After this time without any reply, all connections to the follower are replaced. */
     private static final Duration SILENCE = Duration.ofSeconds(10);
 
@@ -50,29 +59,62 @@ final class PeerAppender extends LogAppenderBase {
 
     private static final int MAX_SHORT_PAUSES = 5;
 
-    /** How often a piece of a snapshot is sent again before the whole transfer is given up. */
-    private static final int MAX_PIECE_RETRIES = 20;
-
     // Numbers the requests, so that Ratis can tell which replies confirm its leadership after a certain time.
     private final AtomicLong nextCall = new AtomicLong();
 
-    private final AppendSequence<AppendEntriesRequestProto> sequence = new AppendSequence<>(new Progress());
-
+    private final HeartbeatRounds rounds;
     private final long heartbeatIntervalNanos;
 
     private volatile @Nullable Thread sender;
-    private volatile boolean isAwaitingReply;
+    private volatile boolean isSendingSnapshot;
     private volatile long lastReplyNanos = System.nanoTime();
-    private long lastAppendNanos = System.nanoTime();
 
-    private final HeartbeatRounds rounds;
-    private long lastSentRound;
-
-    /** The commit index in the last request. */
+    /** The last entry that the follower knows to be committed, once it has all requests. */
     private volatile long reportedCommit;
 
     /** The last entry whose commit a client of the follower waits for. */
     private volatile long awaitedCommit;
+
+    // Guards the fields below. Ratis calls this object while it holds the monitor of its server, so no thread takes
+    // that monitor while it holds this lock.
+    private final ReentrantLock lock = new ReentrantLock();
+    private final AppendSequence<Outgoing> sequence = new AppendSequence<>(new Progress());
+    private final Pace pace = new Pace();
+    private final RoundTripMeter roundTrip = new RoundTripMeter();
+    private @Nullable AppendPipe pipe;
+    private int failures;
+    private long lastSentRound;
+    private long lastSentNanos = System.nanoTime();
+    private long lastHeartbeatNanos = lastSentNanos - METER_INTERVAL_NANOS;
+    private long pausedUntilNanos = lastSentNanos;
+
+    /** When the pipe last got a reply, or a request while none was under way. */
+    private long progressNanos = lastSentNanos;
+
+    /** When the sender wakes up by itself. */
+    private long wakeNanos;
+
+    /** A request, and the time and the latest round of heartbeats when it was last sent. */
+    private static final class Outgoing {
+        final AppendEntriesRequestProto request;
+
+        // The next index of the follower and the commit index of the leader, before the request was created.
+        final long nextIndex;
+        final long commitIndex;
+
+        Timestamp sent = Timestamp.currentTime();
+        long round;
+
+        Outgoing(AppendEntriesRequestProto request, long nextIndex, long commitIndex) {
+            this.commitIndex = commitIndex;
+            this.request = request;
+            this.nextIndex = nextIndex;
+        }
+
+        boolean isHeartbeat() {
+            return request.getEntriesCount() == 0;
+        }
+    }
 
     PeerAppender(RaftServer.Division server, LeaderState leaderState, FollowerInfo follower, HeartbeatRounds rounds) {
         super(server, leaderState, follower);
@@ -84,6 +126,15 @@ final class PeerAppender extends LogAppenderBase {
 
     /** Updates what Ratis knows about the follower, in the same way as the appenders of Ratis. */
     private final class Progress implements AppendSequence.Follower {
+        @Override
+        public void continueAt(long index) {
+            if (index > getFollower().getNextIndex()) {
+                getFollower().increaseNextIndex(index); // Ratis logs each other change
+            } else {
+                getFollower().setNextIndex(index);
+            }
+        }
+
         @Override
         public void confirm(long index) {
             // A follower that lost its disk can have confirmed more before. Then only the next index grows.
@@ -115,134 +166,254 @@ final class PeerAppender extends LogAppenderBase {
         return Long::compare;
     }
 
+    private PeerPort port() {
+        return (PeerPort) getServerRpc();
+    }
+
     /** Wakes the sender if there is something to send. Ratis calls this for many other reasons, too. */
     @Override
     public void notifyLogAppender() {
-        Thread waiting = sender;
-        if (waiting != null && (shouldSendAppendEntries() || isAwaitedCommitDue())) {
-            LockSupport.unpark(waiting);
+        if (shouldSendAppendEntries() || isUnreported(awaitedCommit)) {
+            LockSupport.unpark(sender);
         }
     }
 
-    private boolean isAwaitedCommitDue() {
-        return reportedCommit < Math.min(awaitedCommit, getRaftLog().getLastCommittedIndex());
+    /** {@return whether a request would tell the follower of a new commit up to this index} */
+    private boolean isUnreported(long index) {
+        long lastSent = getFollower().getNextIndex() - 1;
+        return reportedCommit < Math.min(Math.min(index, lastSent), getRaftLog().getLastCommittedIndex());
     }
+
+    // ---- the thread that sends
 
     @Override
     public void run() throws InterruptedException, IOException {
         sender = Thread.currentThread();
-        Thread heartbeats = Thread.ofVirtual().name("holdfast-heartbeats").start(this::sendHeartbeats);
-        Runnable wake = () -> LockSupport.unpark(sender);
-        rounds.addSender(wake);
+        Thread watchdog = Thread.ofVirtual().name("holdfast-heartbeats").start(this::watch);
+        HeartbeatRounds.Sender ofRounds = new HeartbeatRounds.Sender(() -> LockSupport.unpark(sender), roundTrip);
+        rounds.addSender(ofRounds);
         try {
-            int failures = 0;
             while (isRunning()) {
-                try {
-                    step();
-                    failures = 0;
-                } catch (RaftLogIOException e) {
-                    throw e; // this node's log failed, not the follower
-                } catch (IOException e) {
-                    LOG.debug("{} did not answer", getFollowerId(), e);
-                    failures++;
-                    Thread.sleep(failures <= MAX_SHORT_PAUSES ? PAUSE : LONG_PAUSE);
-                }
+                step();
                 getLeaderState().checkHealth(getFollower());
             }
         } finally {
-            rounds.removeSender(wake);
-            heartbeats.interrupt();
+            rounds.removeSender(ofRounds);
+            watchdog.interrupt();
+            locked(this::disconnect);
         }
     }
 
-    private void step() throws IOException, InterruptedException {
-        AppendEntriesRequestProto unanswered = sequence.unanswered();
-        if (unanswered != null) {
-            send(unanswered);
-            return;
+    private void step() throws RaftLogIOException, InterruptedException {
+        long waitNanos;
+        SnapshotInfo snapshot = null;
+        Outgoing next = null;
+        AppendPipe open;
+        lock.lock();
+        try {
+            long now = System.nanoTime();
+            waitNanos = nanosToWait(now);
+            if (waitNanos == 0 && sequence.mustRepeat()) {
+                next = sending(sequence.repeat(), now);
+            } else if (waitNanos == 0) {
+                snapshot = shouldInstallSnapshot();
+                if (snapshot == null) {
+                    next = createRequest(now);
+                } else if (sequence.oldest() != null) {
+                    waitNanos = heartbeatIntervalNanos; // the last reply ends this wait
+                }
+            }
+            wakeNanos = now + waitNanos;
+            open = pipe;
+        } finally {
+            lock.unlock();
         }
-        boolean hasUnreportedCommit =
-                getFollower().getCommitIndex() < getFollower().getMatchIndex();
-        boolean isReportDue =
-                hasUnreportedCommit && isCommitBehind() && System.nanoTime() - lastAppendNanos >= COMMIT_DELAY_NANOS;
-        long heartbeatNanos = heartbeatIntervalNanos - (System.nanoTime() - lastAppendNanos);
-        boolean isAwaited = isAwaitedCommitDue() || lastSentRound < rounds.latest();
-        if (!shouldSendAppendEntries() && !isReportDue && !isAwaited && heartbeatNanos > 0) {
-            LockSupport.parkNanos(
-                    this, hasUnreportedCommit ? Math.min(heartbeatNanos, COMMIT_DELAY_NANOS) : heartbeatNanos);
-            return;
-        }
-        SnapshotInfo snapshot = shouldInstallSnapshot();
-        if (snapshot == null) {
-            sendNext();
-        } else {
+        if (waitNanos > 0) {
+            LockSupport.parkNanos(this, waitNanos);
+        } else if (snapshot != null) {
             install(snapshot);
+        } else if (next != null) {
+            send(next.request, open);
         }
     }
 
-    private boolean isCommitBehind() {
-        return getFollower().getCommitIndex() < getRaftLog().getLastCommittedIndex();
+    /** {@return the time until the next request, in ns, unless something happens earlier} Called with the lock held. */
+    private long nanosToWait(long now) {
+        if (pausedUntilNanos - now > 0) {
+            return pausedUntilNanos - now;
+        }
+        if (sequence.mustRepeat()) {
+            return 0;
+        }
+        // A heartbeat would only wait behind the entries, if the follower needs longer for them than the network.
+        if (!sequence.hasRoom() || (sequence.withEntries() > 0 && !pace.overlaps(roundTrip.nanos()))) {
+            // A quick reply then needs to wake nobody, because the sender looks for its commit in time anyway.
+            return now - lastSentNanos < COMMIT_DELAY_NANOS ? COMMIT_DELAY_NANOS : heartbeatIntervalNanos;
+        }
+        return Math.min(nanosUntilEntries(now), nanosUntilHeartbeat(now));
     }
 
-    private void sendNext() throws IOException, InterruptedException {
+    private long nanosUntilEntries(long now) {
+        return hasAppendEntries() ? pace.nanosToWait(now, sequence.withEntries(), roundTrip.nanos()) : Long.MAX_VALUE;
+    }
+
+    private long nanosUntilHeartbeat(long now) {
+        if (isUnreported(awaitedCommit) || lastSentRound < rounds.latest() || getHeartbeatWaitTimeMs() <= 0) {
+            return 0;
+        }
+        long wait = heartbeatIntervalNanos - (now - lastSentNanos);
+        if (reportedCommit < getFollower().getNextIndex() - 1) {
+            // Nothing wakes the sender for a commit that nobody awaits, so it looks for one regularly.
+            long untilReport = COMMIT_DELAY_NANOS - Math.min(now - lastSentNanos, now - progressNanos);
+            wait = Math.min(wait, untilReport > 0 || isUnreported(Long.MAX_VALUE) ? untilReport : COMMIT_DELAY_NANOS);
+        }
+        return Math.max(0, wait);
+    }
+
+    /** {@return the next request; null if Ratis has none now} Called with the lock held. */
+    private @Nullable Outgoing createRequest(long now) throws RaftLogIOException {
         // Before the request is created, because a heartbeat that Ratis requests from now on must be newer than this
         // request.
         resetHeartbeatTrigger();
-        AppendEntriesRequestProto request = newAppendEntriesRequest(nextCall.getAndIncrement(), !hasAppendEntries());
+        boolean isHeartbeat = nanosUntilEntries(now) > 0 || now - lastHeartbeatNanos >= METER_INTERVAL_NANOS;
+        long nextIndex = getFollower().getNextIndex();
+        long commitIndex = getRaftLog().getLastCommittedIndex();
+        AppendEntriesRequestProto request = newAppendEntriesRequest(nextCall.getAndIncrement(), isHeartbeat);
         if (request == null) {
-            Thread.sleep(PAUSE);
-            return;
-        }
-        int count = request.getEntriesCount();
-        if (count > 0) {
-            sequence.begin(
-                    request,
-                    request.getEntries(0).getIndex(),
-                    request.getEntries(count - 1).getIndex());
-            RaftTrace.sending(request);
-        }
-        send(request);
-    }
-
-    private void send(AppendEntriesRequestProto request) throws IOException, InterruptedException {
-        isAwaitingReply = true;
-        lastSentRound = rounds.latest();
-        reportedCommit = request.getLeaderCommit();
-        AppendEntriesReplyProto reply;
-        try {
-            reply = exchange(request);
-        } catch (RefusedException e) {
-            if (sequence.unanswered() != null && !e.isBusy()) {
-                sequence.rejected();
-            }
-            throw e;
-        } finally {
-            isAwaitingReply = false;
-            lastAppendNanos = System.nanoTime();
+            pause(PAUSE);
+            return null;
         }
         if (request.getEntriesCount() == 0) {
-            handleHeartbeatReply(reply);
+            request = request.toBuilder()
+                    .setUnknownFields(PeerHeader.forwardTrip(roundTrip.nanos() + rounds.roundTripNanos()))
+                    .build();
+        }
+        Outgoing created = new Outgoing(request, nextIndex, commitIndex);
+        if (created.isHeartbeat()) {
+            sequence.beginHeartbeat(created);
+            lastHeartbeatNanos = now;
         } else {
-            handleReply(reply);
+            sequence.begin(created, nextIndex, nextIndex + request.getEntriesCount() - 1, request.getSerializedSize());
+            RaftTrace.sending(request);
         }
-        getLeaderState().onAppendEntriesReply(this, reply);
+        return sending(created, now);
     }
 
-    private AppendEntriesReplyProto exchange(AppendEntriesRequestProto request) throws IOException {
-        Timestamp sent = Timestamp.currentTime();
-        getFollower().updateLastRpcSendTime(request.getEntriesCount() == 0);
-        long round = rounds.latest();
-        AppendEntriesReplyProto reply = getServerRpc().appendEntries(request);
-        if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
-            rounds.accepted(getFollowerId(), request.getLeaderTerm(), round);
+    /** Records that a request is about to be sent. Called with the lock held. */
+    private Outgoing sending(Outgoing next, long now) {
+        if (next.equals(sequence.oldest())) {
+            progressNanos = now;
         }
-        lastReplyNanos = System.nanoTime();
-        getFollower().updateLastRpcResponseTime();
-        getFollower().updateLastRespondedAppendEntriesSendTime(sent);
-        return reply;
+        if (!next.isHeartbeat()) {
+            pace.started(now);
+        }
+        lastSentNanos = now;
+        lastSentRound = stamp(next);
+        reportedCommit = Math.min(next.commitIndex, next.nextIndex - 1 + next.request.getEntriesCount());
+        return next;
     }
 
-    private void handleReply(AppendEntriesReplyProto reply) throws InterruptedException {
+    /** {@return the latest round of heartbeats, for which the reply to the request counts} */
+    private long stamp(Outgoing next) {
+        getFollower().updateLastRpcSendTime(next.isHeartbeat());
+        next.sent = Timestamp.currentTime();
+        next.round = rounds.latest();
+        return next.round;
+    }
+
+    /** Sends a request on the pipe that was open when it was registered, or else on a new one. */
+    private void send(AppendEntriesRequestProto request, @Nullable AppendPipe open) {
+        AppendPipe used = open;
+        try {
+            if (used == null) {
+                AppendPipe opened = port().openPipe(getFollowerId());
+                locked(() -> {
+                    pipe = opened;
+                    progressNanos = System.nanoTime();
+                });
+                opened.start(new Replies());
+                used = opened;
+            }
+            used.send(request);
+        } catch (IOException e) {
+            fail(used, e);
+        }
+    }
+
+    private void install(SnapshotInfo snapshot) throws RaftLogIOException, InterruptedException {
+        isSendingSnapshot = true;
+        try {
+            new SnapshotSender(this, sequence, this::heard).send(snapshot);
+        } catch (RaftLogIOException e) {
+            throw e; // this node's log failed, not the follower
+        } catch (IOException e) {
+            locked(() -> pauseAfter(e));
+        } finally {
+            isSendingSnapshot = false;
+        }
+    }
+
+    // ---- the thread that receives
+
+    private final class Replies implements AppendPipe.Receiver {
+        @Override
+        public void replied(AppendPipe from, AppendEntriesReplyProto reply) {
+            Outgoing answered;
+            long round;
+            lock.lock();
+            try {
+                answered = sequence.oldest();
+                if (!from.equals(pipe)) {
+                    return;
+                }
+                if (answered == null
+                        || answered.request.getServerRequest().getCallId()
+                                != reply.getServerReply().getCallId()) {
+                    fail(from, new ProtocolException("the reply belongs to another request"));
+                    return;
+                }
+                round = answered.round;
+                heard();
+                getFollower().updateLastRespondedAppendEntriesSendTime(answered.sent);
+                take(answered, reply);
+                proceed();
+            } finally {
+                lock.unlock();
+            }
+            report(answered.request, round, reply);
+        }
+
+        @Override
+        public void refused(AppendPipe from, RefusedException refusal) {
+            locked(() -> {
+                if (!from.equals(pipe)) {
+                    return;
+                }
+                if (refusal.isBusy()) {
+                    sequence.busy();
+                } else {
+                    sequence.rejected();
+                }
+                pauseAfter(refusal);
+                proceed();
+            });
+        }
+
+        @Override
+        public void failed(AppendPipe from, Exception failure) {
+            fail(from, failure);
+        }
+    }
+
+    /** Called with the lock held. */
+    private void take(Outgoing answered, AppendEntriesReplyProto reply) {
+        failures = 0;
+        long tookNanos = answered.sent.elapsedTime().toLong(TimeUnit.NANOSECONDS);
+        if (answered.isHeartbeat()) {
+            roundTrip.add(tookNanos);
+        } else {
+            pace.ended(tookNanos);
+        }
         switch (reply.getResult()) {
             case SUCCESS -> {
                 getLeaderState().onFollowerCommitIndex(getFollower(), reply.getFollowerCommit());
@@ -253,113 +424,104 @@ final class PeerAppender extends LogAppenderBase {
             }
             case NOT_LEADER -> {
                 sequence.rejected();
-                handleTerm(reply.getTerm());
+                pause(PAUSE);
             }
             case INCONSISTENCY -> {
-                long before = getFollower().getNextIndex();
                 sequence.inconsistent(reply.getNextIndex());
-                pauseWithoutProgress(before);
+                if (getFollower().getNextIndex() == answered.nextIndex) {
+                    pause(PAUSE); // without progress, the follower is busy with a snapshot
+                }
             }
             default -> throw new IllegalStateException("unexpected reply " + reply.getResult());
         }
     }
 
-    private void handleHeartbeatReply(AppendEntriesReplyProto reply) throws InterruptedException {
-        switch (reply.getResult()) {
-            case SUCCESS -> getLeaderState().onFollowerCommitIndex(getFollower(), reply.getFollowerCommit());
-            case NOT_LEADER -> handleTerm(reply.getTerm());
-            case INCONSISTENCY -> {
-                long before = getFollower().getNextIndex();
-                getFollower()
-                        .setNextIndex(getNextIndexForInconsistency(RaftLog.INVALID_LOG_INDEX, reply.getNextIndex()));
-                pauseWithoutProgress(before);
-            }
-            default -> throw new IllegalStateException("unexpected reply " + reply.getResult());
+    /** Wakes the sender after a reply, unless it wakes up in time by itself. Called with the lock held. */
+    private void proceed() {
+        long now = System.nanoTime();
+        progressNanos = now;
+        if (nanosToWait(now) < wakeNanos - now) {
+            LockSupport.unpark(sender);
         }
     }
 
-    private void handleTerm(long term) throws InterruptedException {
-        if (!onFollowerTerm(term)) {
-            Thread.sleep(PAUSE);
-        }
+    private void heard() {
+        lastReplyNanos = System.nanoTime();
+        getFollower().updateLastRpcResponseTime();
     }
 
-    /** Without progress, the follower is busy with a snapshot. */
-    private void pauseWithoutProgress(long nextIndex) throws InterruptedException {
-        if (getFollower().getNextIndex() == nextIndex) {
-            Thread.sleep(PAUSE);
+    /** Tells Ratis and the rounds of heartbeats what a reply says about the term. The lock must not be held. */
+    private void report(AppendEntriesRequestProto request, long round, AppendEntriesReplyProto reply) {
+        if (reply.getResult() == AppendResult.SUCCESS) {
+            rounds.accepted(getFollowerId(), request.getLeaderTerm(), round);
+        } else if (reply.getResult() == AppendResult.NOT_LEADER) {
+            onFollowerTerm(reply.getTerm());
         }
+        getLeaderState().onAppendEntriesReply(this, reply);
     }
 
-    private void install(SnapshotInfo snapshot) throws IOException, InterruptedException {
-        long snapshotIndex = snapshot.getTermIndex().getIndex();
-        isAwaitingReply = true;
-        try {
-            for (InstallSnapshotRequestProto request :
-                    newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot)) {
-                if (!isRunning()) {
-                    return; // Ratis puts the present term into each piece, also if this node no longer leads in it
-                }
-                InstallSnapshotReplyProto reply = sendPiece(request);
-                AppendSequence.PieceReply meaning;
-                switch (reply.getResult()) {
-                    case SUCCESS -> meaning = AppendSequence.PieceReply.STORED;
-                    case ALREADY_INSTALLED -> meaning = AppendSequence.PieceReply.NOT_NEEDED;
-                    case NOT_LEADER -> {
-                        handleTerm(reply.getTerm());
-                        return;
-                    }
-                    default -> throw new IOException("unexpected reply " + reply.getResult() + " to a snapshot");
-                }
-                if (sequence.pieceAnswered(meaning, request.getSnapshotChunk().getDone(), snapshotIndex)) {
-                    return;
-                }
-            }
-        } catch (IllegalStateException e) {
-            throw new IOException("the snapshot was deleted while it was sent, because there are newer ones", e);
-        } finally {
-            isAwaitingReply = false;
-        }
-    }
-
-    /** Sends a piece until it is answered. The follower recognizes a piece that it has stored already. */
-    private InstallSnapshotReplyProto sendPiece(InstallSnapshotRequestProto piece)
-            throws IOException, InterruptedException {
-        for (int failures = 0; ; ) {
-            try {
-                getFollower().updateLastRpcSendTime(false);
-                InstallSnapshotReplyProto reply = getServerRpc().installSnapshot(piece);
-                lastReplyNanos = System.nanoTime();
-                getFollower().updateLastRpcResponseTime();
-                return reply;
-            } catch (IOException e) {
-                boolean isBusy = e instanceof RefusedException refused && refused.isBusy();
-                failures += isBusy ? 0 : 1;
-                if ((e instanceof RefusedException && !isBusy) || failures > MAX_PIECE_RETRIES || !isRunning()) {
-                    throw e;
-                }
-                LOG.debug("{} did not answer a piece of a snapshot", getFollowerId(), e);
-                Thread.sleep(LONG_PAUSE);
-                if (!isRunning()) {
-                    throw e; // followers of older versions take the members from a piece of a former leader
-                }
-            }
-        }
-    }
+    // ---- failures
 
     /**
-     * Sends heartbeats while the sender waits for a slow reply, and ends its wait if the follower answers nothing at
-     * all.
+     * Replaces a pipe, unless that has happened already.
+     *
+     * @param failed null if it could not be opened
      */
-    private void sendHeartbeats() {
+    private void fail(@Nullable AppendPipe failed, Exception failure) {
+        locked(() -> {
+            if (Objects.equals(failed, pipe)) {
+                disconnect();
+                pauseAfter(failure);
+                LockSupport.unpark(sender);
+            }
+        });
+    }
+
+    private void disconnect() {
+        if (pipe != null) {
+            pipe.close();
+            pipe = null;
+        }
+        sequence.interrupted();
+        roundTrip.clear();
+    }
+
+    private void pauseAfter(Exception failure) {
+        LOG.debug("{} did not answer", getFollowerId(), failure);
+        // The first failure can be that of a connection which the follower closed long ago.
+        if (failures++ > 0) {
+            pause(failures <= MAX_SHORT_PAUSES ? PAUSE : LONG_PAUSE);
+        }
+    }
+
+    private void pause(Duration time) {
+        pausedUntilNanos = System.nanoTime() + time.toNanos();
+    }
+
+    private void locked(Runnable work) {
+        lock.lock();
+        try {
+            work.run();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    // ---- the thread that watches
+
+    /** Sends heartbeats while the sender waits for a slow reply, and replaces connections that stay silent. */
+    private void watch() {
         long pauseMillis = getServer().properties().minRpcTimeoutMs() / 8;
         try {
             while (isRunning()) {
                 Thread.sleep(pauseMillis);
-                if (isAwaitingReply && getHeartbeatWaitTimeMs() <= 0) {
+                if (!isAwaitingReply() && !isSendingSnapshot) {
+                    continue;
+                }
+                if (getHeartbeatWaitTimeMs() <= 0) {
                     sendHeartbeat();
                 }
-                if (isAwaitingReply && System.nanoTime() - lastReplyNanos > SILENCE.toNanos()) {
+                if (System.nanoTime() - lastReplyNanos > SILENCE.toNanos()) {
                     getServerRpc().handleException(getFollowerId(), new IOException("no reply"), true);
                     lastReplyNanos = System.nanoTime();
                 }
@@ -369,14 +531,32 @@ final class PeerAppender extends LogAppenderBase {
         }
     }
 
+    /** {@return whether a request is under way} If its reply is overdue, the pipe is closed. */
+    private boolean isAwaitingReply() {
+        lock.lock();
+        try {
+            Outgoing oldest = sequence.oldest();
+            if (oldest != null && pipe != null) {
+                Duration timeout = port().timeoutOf(oldest.request);
+                if (System.nanoTime() - progressNanos > timeout.toNanos()) {
+                    fail(pipe, new SocketTimeoutException("no reply within " + timeout.toMillis() + " ms"));
+                }
+            }
+            return oldest != null;
+        } finally {
+            lock.unlock();
+        }
+    }
+
     private void sendHeartbeat() {
         try {
             resetHeartbeatTrigger();
-            AppendEntriesReplyProto reply = exchange(newAppendEntriesRequest(nextCall.getAndIncrement(), true));
-            if (reply.getResult() == AppendEntriesReplyProto.AppendResult.NOT_LEADER) {
-                onFollowerTerm(reply.getTerm());
-            }
-            getLeaderState().onAppendEntriesReply(this, reply);
+            Outgoing heartbeat = new Outgoing(newAppendEntriesRequest(nextCall.getAndIncrement(), true), 0, 0);
+            long round = stamp(heartbeat);
+            AppendEntriesReplyProto reply = getServerRpc().appendEntries(heartbeat.request);
+            heard();
+            getFollower().updateLastRespondedAppendEntriesSendTime(heartbeat.sent);
+            report(heartbeat.request, round, reply);
         } catch (RefusedException e) {
             lastReplyNanos = System.nanoTime(); // the follower loads a snapshot
         } catch (IOException e) {

@@ -24,7 +24,8 @@ import org.apache.ratis.util.NetUtils;
  * Sends requests to the Raft port of another node and waits for the reply to each.
  *
  * <p>The thread that calls {@link #ask} waits on the connection itself. Other threads may only call {@link #close}.
- * After a failure other than {@link RefusedException} the connection cannot be used again. An interrupt closes it.
+ * Instead, one thread can {@link #send} while another one {@linkplain #receive receives}. After a failure other than
+ * {@link RefusedException} the connection cannot be used again. An interrupt closes it.
  */
 public final class PeerConnection implements Closeable {
     /**
@@ -135,8 +136,22 @@ public final class PeerConnection implements Closeable {
             throws IOException {
         channel.socket().setSoTimeout(0);
         Frames.write(out, request);
-        RaftNettyServerReplyProto reply =
-                RaftNettyServerReplyProto.parseFrom(deadline.read(in, Frames.LONGEST, timeout));
+        return checked(deadline.read(in, Frames.LONGEST, timeout), sender);
+    }
+
+    /** Sends a request without waiting for the reply. The node answers requests in their order. */
+    void send(RaftNettyServerRequestProto request) throws IOException {
+        Frames.write(out, request);
+    }
+
+    /** Waits for the next reply as {@link #ask} does, but without a timeout. */
+    RaftNettyServerReplyProto receive(ReplyCheck sender) throws IOException {
+        channel.socket().setSoTimeout(0);
+        return checked(Frames.read(in, Frames.LONGEST), sender);
+    }
+
+    private static RaftNettyServerReplyProto checked(byte[] message, ReplyCheck sender) throws IOException {
+        RaftNettyServerReplyProto reply = RaftNettyServerReplyProto.parseFrom(message);
         sender.check(reply);
         if (reply.hasExceptionReply()) {
             throw new RefusedException(reply.getExceptionReply().getException().toStringUtf8());

@@ -98,6 +98,18 @@ final class PeerConnections implements Closeable {
         }
     }
 
+    /** {@return a connection for the caller alone, who must {@linkplain #discard discard} it} */
+    PeerConnection take(RaftPeerId member) throws IOException {
+        PeerConnection kept = idle(member).pollFirst();
+        return kept != null ? kept : open(member);
+    }
+
+    /** Closes a connection, and the unused ones to the same member, which are probably interrupted too. */
+    void discard(RaftPeerId member, PeerConnection connection) {
+        close(connection);
+        closeIdle(member);
+    }
+
     private Deque<PeerConnection> idle(RaftPeerId member) {
         return idle.computeIfAbsent(member, id -> new ConcurrentLinkedDeque<>());
     }

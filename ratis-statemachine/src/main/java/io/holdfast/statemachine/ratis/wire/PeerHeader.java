@@ -22,6 +22,7 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
     private static final int CLUSTER_ID = 1001;
     private static final int MEMBERS_INDEX = 1002;
     private static final int AWAITS_COMMITS = 1003;
+    private static final int FORWARD_TRIP = 1004;
 
     /** The fields of a reply to log entries whose sender wants to learn at once that they are committed. */
     static final UnknownFieldSet AWAITING_COMMITS = UnknownFieldSet.newBuilder()
@@ -33,6 +34,24 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
     /** {@return whether a reply has {@link #AWAITING_COMMITS}} */
     static boolean awaitsCommits(Message reply) {
         return reply.getUnknownFields().hasField(AWAITS_COMMITS);
+    }
+
+    /**
+     * {@return the fields of a heartbeat that tells a follower how long its commands are in the network} That is its
+     * round trip to the leader, and the round trip of the leader to a majority.
+     */
+    static UnknownFieldSet forwardTrip(long nanos) {
+        return UnknownFieldSet.newBuilder()
+                .addField(
+                        FORWARD_TRIP,
+                        UnknownFieldSet.Field.newBuilder().addVarint(nanos).build())
+                .build();
+    }
+
+    /** {@return the value of {@link #forwardTrip} in a request, in ns; empty if it has none} */
+    static Optional<Long> forwardTripOf(Message request) {
+        return request.getUnknownFields().getField(FORWARD_TRIP).getVarintList().stream()
+                .findFirst();
     }
 
     /** {@return the header of a request or reply; empty if an older version sent it} */

@@ -100,12 +100,18 @@ final class PeerPort implements RaftServerRpc {
 
     @Override
     public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request) throws IOException {
-        boolean isHeartbeat = request.getEntriesCount() == 0;
-        return ask(
-                        request.getServerRequest(),
-                        request().setAppendEntriesRequest(request),
-                        isHeartbeat ? heartbeatTimeout : timeout)
+        return ask(request.getServerRequest(), request().setAppendEntriesRequest(request), timeoutOf(request))
                 .getAppendEntriesReply();
+    }
+
+    /** {@return how long a follower can take for a request} */
+    Duration timeoutOf(AppendEntriesRequestProto request) {
+        return request.getEntriesCount() == 0 ? heartbeatTimeout : timeout;
+    }
+
+    /** {@return a connection to a follower on which several requests can be under way} */
+    AppendPipe openPipe(RaftPeerId follower) throws IOException {
+        return new AppendPipe(follower, connections, check);
     }
 
     @Override

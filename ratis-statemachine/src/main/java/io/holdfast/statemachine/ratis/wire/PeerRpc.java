@@ -1,8 +1,10 @@
 package io.holdfast.statemachine.ratis.wire;
 
+import io.holdfast.statemachine.ratis.flow.HeartbeatRounds;
 import io.holdfast.statemachine.ratis.identity.NodeIdentity;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
@@ -35,6 +37,7 @@ public final class PeerRpc implements RpcType {
      * @param identity has the id of the cluster
      * @param refusals records messages that belong to another node or cluster
      * @param rounds confirms that this node leads
+     * @param forwardTripNanos receives from the leader how long the commands of this follower are in the network
      * @param awaitsCommits tells quickly whether a client of this node waits for the next entry to be applied
      */
     public record Settings(
@@ -48,6 +51,7 @@ public final class PeerRpc implements RpcType {
             NodeIdentity identity,
             WrongPeers refusals,
             HeartbeatRounds rounds,
+            AtomicLong forwardTripNanos,
             BooleanSupplier awaitsCommits) {}
 
     /** Only for Ratis. Other classes use {@link #choose}. */

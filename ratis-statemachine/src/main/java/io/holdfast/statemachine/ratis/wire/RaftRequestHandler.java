@@ -2,6 +2,7 @@ package io.holdfast.statemachine.ratis.wire;
 
 import java.io.IOException;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -49,12 +50,14 @@ final class RaftRequestHandler {
     private final LocalLog local;
     private final ReplicationGate replication;
     private final BooleanSupplier awaitsCommits;
+    private final AtomicLong forwardTripNanos;
 
     RaftRequestHandler(RaftServer server, PeerRpc.Settings settings, PeerCheck check) {
         this.server = server;
         this.folders = settings.folders();
         this.check = check;
         this.awaitsCommits = settings.awaitsCommits();
+        this.forwardTripNanos = settings.forwardTripNanos();
         this.local = LocalLog.of(server, settings.groupId());
         this.replication = new ReplicationGate(server, local, folders, settings.log());
     }
@@ -138,6 +141,9 @@ final class RaftRequestHandler {
 
     private AppendEntriesReplyProto append(AppendEntriesRequestProto request) throws IOException {
         AppendEntriesReplyProto reply = RaftTrace.answering(server, request, replication.append(request));
+        if (request.getEntriesCount() == 0 && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
+            PeerHeader.forwardTripOf(request).ifPresent(forwardTripNanos::set);
+        }
         return request.getEntriesCount() > 0 && awaitsCommits.getAsBoolean()
                 ? reply.toBuilder()
                         .setUnknownFields(PeerHeader.AWAITING_COMMITS)

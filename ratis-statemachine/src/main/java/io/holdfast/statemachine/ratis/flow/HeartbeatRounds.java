@@ -1,16 +1,18 @@
-package io.holdfast.statemachine.ratis.wire;
+package io.holdfast.statemachine.ratis.flow;
 
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArraySet;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Proves without a log entry that this node is still the leader. Thread safe.
@@ -24,11 +26,22 @@ import org.jspecify.annotations.Nullable;
  * is removed meanwhile.
  */
 public final class HeartbeatRounds {
-    private final Set<Runnable> senders = new CopyOnWriteArraySet<>();
+    /** The proposer has fewer rounds in flight. Older ones are those that it has dropped. */
+    private static final int MAX_OPEN = 2 * Pace.MAX_IN_FLIGHT;
+
+    private final Set<Sender> senders = new CopyOnWriteArraySet<>();
     private volatile long latest;
 
-    // Changed only with this object's lock.
-    private volatile @Nullable Round open;
+    // The oldest comes first. Changed only with this object's lock.
+    private final Queue<Round> open = new ConcurrentLinkedQueue<>();
+
+    /**
+     * What sends the requests to one follower.
+     *
+     * @param wake runs at the start of each round
+     * @param meter has the round trip to the follower
+     */
+    public record Sender(Runnable wake, RoundTripMeter meter) {}
 
     private record Round(
             long number,
@@ -54,11 +67,11 @@ public final class HeartbeatRounds {
     }
 
     /**
-     * Starts a round, which replaces the previous one.
+     * Starts a round. Earlier ones continue.
      *
      * @param node this node
      * @return true if this node was the leader after this call began, and had applied the entries of earlier terms;
-     *     false if that is not certain. Without a majority, it does not complete before the next round
+     *     false if that is not certain. Without a majority, it need not complete
      */
     public CompletableFuture<Boolean> start(RaftServer.Division node) {
         long term = node.getInfo().getCurrentTerm();
@@ -68,21 +81,21 @@ public final class HeartbeatRounds {
         Round replaced;
         Round round;
         synchronized (this) {
-            replaced = open;
+            replaced = open.size() < MAX_OPEN ? null : open.poll();
             round = new Round(latest + 1, node, term, new HashSet<>(), new CompletableFuture<>());
-            open = round;
+            open.add(round);
             latest = round.number;
         }
         if (replaced != null) {
             replaced.result.complete(false);
         }
-        senders.forEach(Runnable::run);
+        senders.forEach(it -> it.wake.run());
         accepted(node.getId(), term, round.number);
         return round.result;
     }
 
     /** {@return the number of the latest round} A sender reads it before it sends a request. */
-    long latest() {
+    public long latest() {
         return latest;
     }
 
@@ -92,37 +105,47 @@ public final class HeartbeatRounds {
      * @param term the term in the request
      * @param number {@link #latest} before the request was sent
      */
-    void accepted(RaftPeerId member, long term, long number) {
-        Round round = open;
-        if (round == null || round.number != number || round.term != term) {
+    public void accepted(RaftPeerId member, long term, long number) {
+        if (open.isEmpty()) {
             return;
         }
         synchronized (this) {
-            round.accepted.add(member);
+            for (Round round : open) {
+                if (round.number <= number && round.term == term) {
+                    round.accepted.add(member);
+                }
+            }
         }
         endIfConfirmed();
     }
 
-    /** Ends the open round if it has a majority. Must be called regularly, because the members can change. */
+    /** Ends the open rounds that have a majority. Must be called regularly, because the members can change. */
     public void endIfConfirmed() {
-        Round round;
+        List<Round> confirmed;
         synchronized (this) {
-            round = open;
-            if (round == null || !round.hasMajority()) {
-                return;
-            }
-            open = null;
+            confirmed = open.stream().filter(Round::hasMajority).toList();
+            confirmed.forEach(open::remove);
         }
-        round.end();
+        confirmed.forEach(Round::end);
     }
 
-    /** Runs an action at the start of each round, until it is {@linkplain #removeSender removed}. */
-    void addSender(Runnable wake) {
-        senders.add(wake);
+    /** {@return the round trip to a majority, in ns; 0 if it is not known, or this node is a majority} */
+    public long roundTripNanos() {
+        int needed = (senders.size() + 1) / 2;
+        long[] known = senders.stream()
+                .mapToLong(it -> it.meter.nanos())
+                .filter(nanos -> nanos > 0)
+                .sorted()
+                .toArray();
+        return needed == 0 || known.length < needed ? 0 : known[needed - 1];
     }
 
-    void removeSender(Runnable wake) {
-        senders.remove(wake);
+    public void addSender(Sender sender) {
+        senders.add(sender);
+    }
+
+    public void removeSender(Sender sender) {
+        senders.remove(sender);
         endIfConfirmed(); // Ratis stops the sender of a member that it has removed
     }
 }

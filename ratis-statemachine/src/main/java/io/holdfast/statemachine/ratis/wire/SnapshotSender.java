@@ -1,0 +1,89 @@
+package io.holdfast.statemachine.ratis.wire;
+
+import io.holdfast.statemachine.ratis.flow.AppendSequence;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.UUID;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Sends a snapshot to one follower, piece by piece, on the thread of its {@link PeerAppender}. */
+final class SnapshotSender {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
+
+    private static final Duration PAUSE = Duration.ofMillis(100);
+
+    /** How often a piece is sent again before the whole transfer is given up. */
+    private static final int MAX_PIECE_RETRIES = 20;
+
+    private final LogAppender appender;
+    private final AppendSequence<?> sequence;
+    private final Runnable onReply;
+
+    SnapshotSender(LogAppender appender, AppendSequence<?> sequence, Runnable onReply) {
+        this.appender = appender;
+        this.sequence = sequence;
+        this.onReply = onReply;
+    }
+
+    /** Returns when the follower has the snapshot, or this node no longer leads. No entries may be under way. */
+    void send(SnapshotInfo snapshot) throws IOException, InterruptedException {
+        long snapshotIndex = snapshot.getTermIndex().getIndex();
+        try {
+            for (InstallSnapshotRequestProto request :
+                    appender.newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot)) {
+                if (!appender.isRunning()) {
+                    return; // Ratis puts the present term into each piece, also if this node no longer leads in it
+                }
+                InstallSnapshotReplyProto reply = sendPiece(request);
+                AppendSequence.PieceReply meaning;
+                switch (reply.getResult()) {
+                    case SUCCESS -> meaning = AppendSequence.PieceReply.STORED;
+                    case ALREADY_INSTALLED -> meaning = AppendSequence.PieceReply.NOT_NEEDED;
+                    case NOT_LEADER -> {
+                        if (!appender.onFollowerTerm(reply.getTerm())) {
+                            Thread.sleep(PAUSE);
+                        }
+                        return;
+                    }
+                    default -> throw new IOException("unexpected reply " + reply.getResult() + " to a snapshot");
+                }
+                if (sequence.pieceAnswered(meaning, request.getSnapshotChunk().getDone(), snapshotIndex)) {
+                    return;
+                }
+            }
+        } catch (IllegalStateException e) {
+            throw new IOException("the snapshot was deleted while it was sent, because there are newer ones", e);
+        }
+    }
+
+    /** Sends a piece until it is answered. The follower recognizes a piece that it has stored already. */
+    private InstallSnapshotReplyProto sendPiece(InstallSnapshotRequestProto piece)
+            throws IOException, InterruptedException {
+        for (int failures = 0; ; ) {
+            try {
+                appender.getFollower().updateLastRpcSendTime(false);
+                InstallSnapshotReplyProto reply = appender.getServerRpc().installSnapshot(piece);
+                onReply.run();
+                return reply;
+            } catch (IOException e) {
+                boolean isBusy = e instanceof RefusedException refused && refused.isBusy();
+                failures += isBusy ? 0 : 1;
+                if ((e instanceof RefusedException && !isBusy)
+                        || failures > MAX_PIECE_RETRIES
+                        || !appender.isRunning()) {
+                    throw e;
+                }
+                LOG.debug("{} did not answer a piece of a snapshot", appender.getFollowerId(), e);
+                Thread.sleep(PAUSE);
+                if (!appender.isRunning()) {
+                    throw e; // followers of older versions take the members from a piece of a former leader
+                }
+            }
+        }
+    }
+}

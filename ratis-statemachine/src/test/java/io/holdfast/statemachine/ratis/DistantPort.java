@@ -1,0 +1,130 @@
+package io.holdfast.statemachine.ratis;
+
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerReplyProto;
+import org.apache.ratis.proto.netty.NettyProtos.RaftNettyServerRequestProto;
+import org.apache.ratis.util.IOUtils;
+
+/** A proxy for the Raft port of a node. It delays all replies, and can lose those that confirm entries. */
+final class DistantPort implements AutoCloseable {
+    static final Duration ROUND_TRIP = Duration.ofMillis(100);
+
+    /** The requests with entries that have arrived. */
+    final AtomicInteger requests = new AtomicInteger();
+
+    /** So many of the next replies to entries are lost. */
+    final AtomicInteger toLose = new AtomicInteger();
+
+    private final ServerSocket server;
+    private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+
+    private interface Copy {
+        void run() throws IOException;
+    }
+
+    DistantPort(int port, int target) throws IOException {
+        server = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
+        Thread.startVirtualThread(() -> {
+            while (!server.isClosed()) {
+                try {
+                    connect(server.accept(), target);
+                } catch (IOException e) {
+                    // The proxy is closed, or the node does not listen yet.
+                }
+            }
+        });
+    }
+
+    private void connect(Socket leader, int target) throws IOException {
+        Socket node = new Socket();
+        sockets.add(leader);
+        sockets.add(node);
+        start(leader, node, () -> {
+            node.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target));
+            node.setTcpNoDelay(true);
+            leader.setTcpNoDelay(true);
+            start(leader, node, () -> copyReplies(node, leader));
+            copyRequests(leader, node);
+        });
+    }
+
+    private static void start(Socket leader, Socket node, Copy copy) {
+        Thread.startVirtualThread(() -> {
+            try {
+                copy.run();
+            } catch (IOException | RuntimeException e) {
+                IOUtils.cleanup(null, leader, node);
+            }
+        });
+    }
+
+    private void copyRequests(Socket leader, Socket node) throws IOException {
+        DataInputStream in = new DataInputStream(new BufferedInputStream(leader.getInputStream()));
+        while (true) {
+            byte[] request = in.readNBytes(in.readInt());
+            if (RaftNettyServerRequestProto.parseFrom(request)
+                            .getAppendEntriesRequest()
+                            .getEntriesCount()
+                    > 0) {
+                requests.incrementAndGet();
+            }
+            node.getOutputStream().write(framed(request));
+        }
+    }
+
+    private void copyReplies(Socket node, Socket leader) throws IOException {
+        DataInputStream in = new DataInputStream(new BufferedInputStream(node.getInputStream()));
+        leader.getOutputStream().write(in.readNBytes(Integer.BYTES)); // the greeting
+        while (true) {
+            byte[] bytes = in.readNBytes(in.readInt());
+            RaftNettyServerReplyProto reply = RaftNettyServerReplyProto.parseFrom(bytes);
+            boolean isForEntries = reply.hasAppendEntriesReply()
+                    && !reply.getAppendEntriesReply().getIsHearbeat();
+            if (!isForEntries || toLose.getAndUpdate(count -> Math.max(0, count - 1)) == 0) {
+                var unused = timer.schedule(
+                        () -> {
+                            leader.getOutputStream().write(framed(bytes));
+                            return true;
+                        },
+                        ROUND_TRIP.toNanos(),
+                        TimeUnit.NANOSECONDS);
+            }
+        }
+    }
+
+    private static byte[] framed(byte[] message) {
+        return ByteBuffer.allocate(Integer.BYTES + message.length)
+                .putInt(message.length)
+                .put(message)
+                .array();
+    }
+
+    /** Closes all present connections. */
+    void reset() {
+        for (int open = sockets.size(); open > 0; open--) {
+            IOUtils.cleanup(null, sockets.remove());
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        server.close();
+        reset();
+        timer.shutdownNow();
+    }
+}
