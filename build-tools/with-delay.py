@@ -14,6 +14,7 @@ import signal
 import struct
 import subprocess
 import sys
+import threading
 import time
 from collections import deque
 from pathlib import Path
@@ -53,9 +54,15 @@ def open_device() -> int:
     return device
 
 
-def relay(device: int, delay_seconds: float, process: int) -> None:
-    """Returns each packet to the device after the delay, until the process has ended."""
-    ended = os.pidfd_open(process)
+def relay(device: int, delay_seconds: float, child: "subprocess.Popen[bytes]") -> None:
+    """Returns each packet to the device after the delay, until the child has ended."""
+    ended, running = os.pipe()
+
+    def close_after_child() -> None:
+        child.wait()
+        os.close(running)
+
+    threading.Thread(target=close_after_child, daemon=True).start()
     packets: deque[tuple[float, bytes]] = deque()
     while True:
         while packets and packets[0][0] <= time.monotonic():
@@ -78,7 +85,10 @@ def run_inside(round_trip_ms: float, command: list[str]) -> int:
         os.nice(-10)
     except PermissionError:
         print("with-delay: without root, busy processors make the delay longer", file=sys.stderr)
-    relay(device, round_trip_ms / 2_000, child.pid)
+    try:
+        relay(device, round_trip_ms / 2_000, child)
+    finally:
+        child.terminate()  # if the relay fails, the command must not continue without the delay
     code = child.wait()
     return code if code >= 0 else 128 - code
 
