@@ -429,7 +429,9 @@ public final class Node implements AutoCloseable {
             permissions.poll();
             maintain(started, health);
         } catch (RuntimeException e) {
-            LOG.error("Maintenance task failed on node {}", config.node(), e);
+            if (!isStopping.get()) { // Raft closes before the timer ends
+                LOG.error("Maintenance task failed on node {}", config.node(), e);
+            }
         }
     }
 
