@@ -506,9 +506,12 @@ final class SessionRequests {
 
     /** Removes the watches. The session stays. */
     void close() {
-        // A read with a copy still gets its reply.
-        unstarted.stream().filter(it -> !it.isCopied).forEach(it -> release(it.pending));
-        unstarted.clear();
+        for (OutsideRead read = unstarted.poll(); read != null; read = unstarted.poll()) {
+            // A read with a copy still gets its reply.
+            if (!read.isCopied && !read.pending.hasReply.getAndSet(true)) {
+                release(read.pending);
+            }
+        }
         readRenewals.close();
         door.node.onMessageThread(watches::close);
     }
