@@ -23,7 +23,7 @@ public record Bytes(String latin1) {
 
     /** {@return the characters as bytes, with a question mark for each that is not one byte} Never fails. */
     public static Bytes replacingInvalid(String text) {
-        for (int i = 0; i < text.length(); i++) {
+        for (int i = RecordChecks.checkedBytes(text); i < text.length(); i++) {
             if (text.charAt(i) > 0xFF) {
                 StringBuilder replaced = new StringBuilder(text.length());
                 text.chars().forEach(it -> replaced.append(it > 0xFF ? '?' : (char) it));

@@ -1,5 +1,7 @@
 package io.holdfast.core.model;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.util.Comparator;
 import java.util.List;
 
@@ -8,6 +10,8 @@ import java.util.List;
  * log, a damaged snapshot or a bug.
  */
 public final class RecordChecks {
+    private static final int CHUNK_CHARS = 4 << 10;
+
     private RecordChecks() {}
 
     public static void ttl(long nanos) {
@@ -90,12 +94,27 @@ public final class RecordChecks {
 
     /** Checks a string that contains one byte in each character. */
     public static void bytes(String value, String what) {
-        for (int i = 0; i < value.length(); i++) {
+        for (int i = checkedBytes(value); i < value.length(); i++) {
             if (value.charAt(i) > 0xFF) {
                 throw new IllegalArgumentException(what + " contains U+" + Integer.toHexString(value.charAt(i))
                         + " at position " + i + "; each character must be one byte");
             }
         }
+    }
+
+    /**
+     * {@return the length of a beginning of a long string that has only bytes} The JDK converts quickly from the start,
+     * but a loop over a large reply would stop the log for long until the JVM has optimized it (invariant I11).
+     */
+    static int checkedBytes(String value) {
+        int checked = 0;
+        for (; value.length() - checked >= CHUNK_CHARS; checked += CHUNK_CHARS) {
+            String chunk = value.substring(checked, checked + CHUNK_CHARS);
+            if (!new String(chunk.getBytes(ISO_8859_1), ISO_8859_1).equals(chunk)) {
+                break;
+            }
+        }
+        return checked;
     }
 
     /** Checks the id of a keyspace. */
