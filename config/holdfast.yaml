@@ -73,7 +73,7 @@ raft:
   # leader. Half a second to a second is right on shared machines.
   # Default: 500ms. Allowed: 50ms to 30s.
   election-timeout-min: 500ms
-  # Must be more than election-timeout-min.
+  # Must be more than election-timeout-min. If that is 750ms or more, the default is twice as much.
   # Default: 750ms. Allowed: 100ms to 60s.
   election-timeout-max: 750ms
 

@@ -105,6 +105,11 @@ public final class ConfigFile {
         values.putIfAbsent(
                 ConfigKeys.TICK_MAX_STEP.name(),
                 value(ConfigKeys.TICK_MAX_INTERVAL).multipliedBy(2));
+        Duration electionMin = value(ConfigKeys.ELECTION_TIMEOUT_MIN);
+        if (!top.isSet(ConfigKeys.ELECTION_TIMEOUT_MAX.name())
+                && electionMin.compareTo(value(ConfigKeys.ELECTION_TIMEOUT_MAX)) >= 0) {
+            values.put(ConfigKeys.ELECTION_TIMEOUT_MAX.name(), electionMin.multipliedBy(2));
+        }
         checkCombinations();
         refuseBlankProtection();
         List<String> known = new ArrayList<>();

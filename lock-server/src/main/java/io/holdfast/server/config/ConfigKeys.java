@@ -70,7 +70,7 @@ public final class ConfigKeys {
 
     public static final ConfigKey<Duration> ELECTION_TIMEOUT_MAX =
             add(duration("raft.election-timeout-max", "750ms", "100ms", "60s", """
-            Must be more than election-timeout-min."""));
+            Must be more than election-timeout-min. If that is 750ms or more, the default is twice as much."""));
 
     public static final ConfigKey<Duration> TICK_MAX_INTERVAL =
             add(duration("tick.max-interval", "1s", "100ms", "10s", """

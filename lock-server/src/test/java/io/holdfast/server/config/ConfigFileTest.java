@@ -139,6 +139,14 @@ class ConfigFileTest {
         assertThat(load(MINIMAL + keys + "\n").get(ConfigKeys.TLS_CLIENT_CA)).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"749ms, 750", "750ms, 1500", "2s, 4000", "30s, 60000"})
+    void the_longest_election_timeout_follows_a_long_shortest_one(String shortest, long millis) throws Exception {
+        assertThat(load(MINIMAL + "raft: {election-timeout-min: " + shortest + "}\n")
+                        .get(ConfigKeys.ELECTION_TIMEOUT_MAX))
+                .isEqualTo(Duration.ofMillis(millis));
+    }
+
     @Test
     void the_longest_step_of_lease_time_follows_the_interval() throws Exception {
         assertThat(load(MINIMAL + "tick: {max-interval: 4s}\n").get(ConfigKeys.TICK_MAX_STEP))
@@ -204,8 +212,8 @@ class ConfigFileTest {
                 "raft: {election-timeout-max: 61s}   | raft.election-timeout-max is \"61s\"; it must be 100ms to 60s",
                 "raft: {election-timeout-max: 500ms} | raft.election-timeout-max is \"500ms\"; it must be more than"
                         + " raft.election-timeout-min, which is 500ms",
-                "raft: {election-timeout-min: 800ms} | raft.election-timeout-max is not set; it must be more than"
-                        + " raft.election-timeout-min, which is 800ms",
+                "raft: {election-timeout-min: 800ms, election-timeout-max: 750ms} | raft.election-timeout-max is"
+                        + " \"750ms\"; it must be more than raft.election-timeout-min, which is 800ms",
                 "tls: {certificate: holdfast.yaml}   | tls.key is not set; it must be a PEM file, because"
                         + " tls.certificate and tls.key must be set together",
                 "tls: {key: holdfast.yaml}           | tls.certificate is not set; it must be a PEM file, because"
