@@ -15,6 +15,9 @@ public interface ClientActivity {
     /** Counts a request. */
     default void request() {}
 
+    /** Records that the client has sent a renewal. Its later requests are then read before those of other clients. */
+    default void recordRenewal() {}
+
     /** Counts an error in a reply. The usual "no" of a lock recipe is none. */
     default void error() {}
 

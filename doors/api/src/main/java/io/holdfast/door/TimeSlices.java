@@ -50,7 +50,27 @@ public final class TimeSlices {
         slices.plan();
     }
 
+    /**
+     * Lets short work run without a slice, unless the thread has had its number of slices in this iteration or others
+     * wait. Only that thread calls it.
+     *
+     * @return whether the work can run now; if not, it must be {@linkplain #add added}
+     */
+    public boolean tryRunNow(ScheduledExecutorService thread) {
+        ThreadSlices slices = byThread.computeIfAbsent(thread, ThreadSlices::new);
+        if (slices.runAtOnce == slicesPerIteration || !slices.first.isEmpty()) {
+            return false;
+        }
+        if (++slices.runAtOnce == slicesPerIteration) {
+            slices.plan();
+        }
+        return true;
+    }
+
     private final class ThreadSlices {
+        /** How often {@link #tryRunNow} has succeeded since slices last ran. */
+        int runAtOnce;
+
         final Queue<BooleanSupplier> first = new ConcurrentLinkedQueue<>();
         private final Queue<BooleanSupplier> further = new ArrayDeque<>();
         private final AtomicBoolean isPlanned = new AtomicBoolean();
@@ -73,6 +93,7 @@ public final class TimeSlices {
 
         private void runIteration() {
             isPlanned.set(false);
+            runAtOnce = 0;
             try {
                 run(further);
                 run(first);

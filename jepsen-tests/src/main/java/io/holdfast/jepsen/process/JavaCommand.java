@@ -51,6 +51,7 @@ public record JavaCommand(Path java, List<String> jvmArguments, String classPath
                         "-Xmn32m",
                         "-XX:MaxTenuringThreshold=1",
                         "-XX:G1ReservePercent=25",
+                        "-XX:+ExplicitGCInvokesConcurrent",
                         "-XX:+ExitOnOutOfMemoryError",
                         "-XX:MetaspaceSize=128m",
                         "-XX:ReservedCodeCacheSize=128m"),

@@ -47,7 +47,7 @@ public final class NodeUsage {
 
     /** Runs a full garbage collection, which stops all threads of the node meanwhile. */
     public static void collectGarbage(NodeProcess node) {
-        var unused = jcmd(node, "GC.run");
+        var unused = jcmd(node, "GC.class_histogram"); // GC.run would start only a concurrent collection
     }
 
     private static String jcmd(NodeProcess node, String command) {

@@ -202,6 +202,9 @@ final class DoorConnection implements DoorClient {
     public void submit(Function<DoorCaller, Bytes> command, RequestClass requestClass, CompletableFuture<Bytes> reply) {
         ifAllowed(command, requestClass, reply, (encoded, admission) -> {
             boolean isRenewal = requestClass == RequestClass.RENEWAL;
+            if (isRenewal) {
+                connection.recordRenewal();
+            }
             Reservation memory = access.limits()
                     .requestMemory()
                     .reserve(connection.key(), requestClass.name(), isRenewal, PENDING_BYTES + encoded.length());

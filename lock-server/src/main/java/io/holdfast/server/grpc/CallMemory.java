@@ -242,6 +242,9 @@ final class CallMemory implements ServerInterceptor {
                     MethodPermissions.classOf(call.getMethodDescriptor()) == RequestClass.RENEWAL
                             || (follower != null && headers.containsKey(CallClassification.RENEWAL_HEADER)),
                     Reservation.NONE);
+            if (entry != null && classification.isRenewal()) {
+                entry.recordRenewal();
+            }
             setForwardedClient(headers.get(CallClassification.CLIENT_HEADER));
             if (!type.clientSendsOneMessage()) {
                 call.setOnReadyThreshold(SMALL_BYTES); // responses count only while the stream is not ready

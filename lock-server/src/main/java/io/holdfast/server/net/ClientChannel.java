@@ -9,14 +9,16 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.SocketChannel;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * The socket of a client. A few bytes are read at once, and a backlog only in {@link TimeSlices}. Used only by the
- * thread of the connection.
+ * The socket of a client. A backlog is read only in {@link TimeSlices}. So are a few bytes, if many sockets have some
+ * and this client has never sent a renewal. Used only by the thread of the connection.
  *
  * <p>Netty would read up to 1 MiB from each socket in one iteration of its event loop, which can be 10,000 requests.
- * With hundreds of such connections, a renewal would wait for many seconds (invariant I11).
+ * With hundreds of such connections, or thousands with one request each, a renewal would wait for seconds (invariant
+ * I11).
  */
 final class ClientChannel extends NioSocketChannel {
     /** Netty handles all requests of one read together. A socket with this many bytes has a backlog. */
@@ -25,13 +27,27 @@ final class ClientChannel extends NioSocketChannel {
     /** The most reads in one time slice. They are enough for a long list of renewals. */
     static final int READS_PER_SLICE = 32;
 
+    /**
+     * The time slices of one port.
+     *
+     * @param ofBacklogs for sockets with many bytes
+     * @param ofShortReads for sockets with a few bytes, which must not wait for the backlogs
+     */
+    record ReadSlices(TimeSlices ofBacklogs, TimeSlices ofShortReads) {
+        static final int SHORT_READS_PER_ITERATION = 16;
+
+        ReadSlices() {
+            this(new TimeSlices(1), new TimeSlices(SHORT_READS_PER_ITERATION));
+        }
+    }
+
     private final InputStream input;
-    private final TimeSlices slices;
+    private final ReadSlices slices;
     private final MemoryGuard.Sender sender;
     private final LongSupplier nanoTime;
 
     /** Whether the socket waits for a time slice or has one. The selector ignores it meanwhile. */
-    private boolean hasBacklog;
+    private boolean needsSlice;
 
     /** Whether a handler has asked for more bytes since the last time slice began. */
     private boolean isReadRequested;
@@ -42,11 +58,11 @@ final class ClientChannel extends NioSocketChannel {
     private boolean isInSlice;
     private long sliceEndNanos;
 
-    ClientChannel(Channel port, SocketChannel socket, TimeSlices slices, ClientLimits limits) throws IOException {
+    ClientChannel(Channel port, SocketChannel socket, ReadSlices slices, ClientLimits limits) throws IOException {
         super(port, socket);
         this.input = socket.socket().getInputStream();
         this.slices = slices;
-        this.sender = limits.memoryGuard().watch(this);
+        this.sender = limits.memoryGuard().watch(this, this::pause, this::resume);
         this.nanoTime = limits.nanoTime();
         config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(READ_BYTES).maxMessagesPerRead(READS_PER_SLICE));
     }
@@ -65,13 +81,23 @@ final class ClientChannel extends NioSocketChannel {
      * The connection of another node never waits, because that node has already ordered the requests of its clients.
      */
     private boolean mustWaitForSlice() {
-        if (!hasBacklog && !ClientEntry.of(this).isNode() && hasManyBytes()) {
-            hasBacklog = true;
-            isReadRequested = true;
-            clearReadPending();
-            slices.add(eventLoop(), this::runSlice);
+        ClientEntry client = ClientEntry.of(this);
+        if (needsSlice || client.isNode()) {
+            return needsSlice;
         }
-        return hasBacklog;
+        if (hasManyBytes()) {
+            waitForSlice(slices.ofBacklogs, () -> runSlice(true));
+        } else if (!client.hasRenewed() && !slices.ofShortReads.tryRunNow(eventLoop())) {
+            waitForSlice(slices.ofShortReads, () -> runSlice(false));
+        }
+        return needsSlice;
+    }
+
+    private void waitForSlice(TimeSlices queue, BooleanSupplier slice) {
+        needsSlice = true;
+        isReadRequested = true;
+        clearReadPending();
+        queue.add(eventLoop(), slice);
     }
 
     private boolean hasManyBytes() {
@@ -83,7 +109,7 @@ final class ClientChannel extends NioSocketChannel {
     }
 
     /** {@return whether the socket needs a further slice} */
-    private boolean runSlice() {
+    private boolean runSlice(boolean canContinue) {
         if (!isActive()) {
             return false;
         }
@@ -95,11 +121,11 @@ final class ClientChannel extends NioSocketChannel {
         } finally {
             isInSlice = false;
         }
-        hasBacklog = isReadRequested && hasManyBytes();
-        if (!hasBacklog && isReadRequested) {
+        needsSlice = canContinue && pauses == 0 && isReadRequested && hasManyBytes();
+        if (!needsSlice && isReadRequested) {
             unsafe().beginRead();
         }
-        return hasBacklog;
+        return needsSlice;
     }
 
     /** Reads nothing until {@link #resume}, also if a handler asks for it. */
@@ -110,14 +136,14 @@ final class ClientChannel extends NioSocketChannel {
     }
 
     void resume() {
-        if (--pauses == 0 && !hasBacklog && isReadRequested && isActive()) {
+        if (--pauses == 0 && !needsSlice && isReadRequested && isActive()) {
             unsafe().beginRead();
         }
     }
 
     @Override
     protected void doBeginRead() throws Exception {
-        if (hasBacklog || pauses > 0) {
+        if (needsSlice || pauses > 0) {
             isReadRequested = true;
         } else {
             super.doBeginRead();

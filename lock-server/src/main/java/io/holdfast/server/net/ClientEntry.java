@@ -47,6 +47,7 @@ public final class ClientEntry implements ClientActivity {
     private volatile String name = "";
     private volatile String awaited = "";
     private volatile boolean isNode;
+    private volatile boolean hasRenewed;
     private volatile long[] leases = NO_LEASES;
     private volatile @Nullable Encoded encoded;
     private volatile Sample older = new Sample(openedNanos, 0);
@@ -118,6 +119,15 @@ public final class ClientEntry implements ClientActivity {
         if (!isNode) {
             isNode = true;
         }
+    }
+
+    @Override
+    public void recordRenewal() {
+        hasRenewed = true;
+    }
+
+    boolean hasRenewed() {
+        return hasRenewed;
     }
 
     boolean isNode() {

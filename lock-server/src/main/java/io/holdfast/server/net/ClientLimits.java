@@ -97,7 +97,7 @@ public final class ClientLimits {
         this.nanoTime = nanoTime;
         this.memory = new NodeMemory(memoryBytes);
         this.requestMemory = new RequestMemory(memory);
-        this.memoryGuard = new MemoryGuard(MemoryGuard.ofThisJvm(), nanoTime);
+        this.memoryGuard = new MemoryGuard(JvmMemory.usedShare(), JvmMemory::afterCollection, nanoTime);
         int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         this.handshakeThreads = new ThreadPoolExecutor(
                 threads,

@@ -1,6 +1,5 @@
 package io.holdfast.server.net;
 
-import io.holdfast.door.TimeSlices;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslContext;
@@ -22,7 +21,7 @@ public class LimitedServerChannel extends NioServerSocketChannel {
     private final int maxConnections;
     private final ClientLimits.Port port;
     private final ClientLimits clients;
-    private final TimeSlices readSlices = new TimeSlices(1);
+    private final ClientChannel.ReadSlices readSlices = new ClientChannel.ReadSlices();
 
     // Incremented by the accepting thread, decremented by the threads of the connections.
     private final AtomicInteger connections = new AtomicInteger();

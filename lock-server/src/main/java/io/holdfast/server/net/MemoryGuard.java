@@ -1,21 +1,18 @@
 package io.holdfast.server.net;
 
 import io.netty.channel.Channel;
-import io.netty.util.internal.PlatformDependent;
-import java.lang.management.BufferPoolMXBean;
-import java.lang.management.GarbageCollectorMXBean;
-import java.lang.management.ManagementFactory;
-import java.lang.management.MemoryPoolMXBean;
-import java.lang.management.MemoryType;
-import java.lang.management.MemoryUsage;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,8 +20,9 @@ import org.slf4j.LoggerFactory;
  * The last protection of a node's memory against its clients (invariant I8). Thread safe.
  *
  * <p>The accounts of the ports estimate, and can miss memory that a library keeps. This class measures. While memory is
- * nearly full and still grows, it closes the connections that have sent most, at whichever port. Their clients keep
- * their locks if they connect again.
+ * nearly full and still grows, it stops reading the connections that have sent most, at whichever port, and starts a
+ * garbage collection. If that frees enough, they continue. Otherwise it closes them. Their clients keep their locks if
+ * they connect again.
  */
 final class MemoryGuard {
     private static final Logger LOG = LoggerFactory.getLogger(MemoryGuard.class);
@@ -50,79 +48,36 @@ final class MemoryGuard {
     static final Duration HALF_LIFE = Duration.ofSeconds(30);
 
     private final DoubleSupplier usedShare;
+    private final Executor afterCollection;
     private final LongSupplier nanoTime;
     private final Set<Sender> senders = ConcurrentHashMap.newKeySet();
     private final AtomicLong checkedNanos;
 
     // Guarded by this object.
     private long halvedNanos;
-    private double closesFrom = NEARLY_FULL;
+    private double pausesFrom = NEARLY_FULL;
+
+    /** The connections that wait for the result of a collection. Each collection has a list of its own. */
+    private List<Sender> paused = new ArrayList<>();
 
     /**
      * Creates a guard without connections.
      *
      * @param usedShare measures the memory, from 0 to 1
+     * @param afterCollection collects garbage, and then runs its task on another thread
      * @param nanoTime the monotonic clock
      */
-    MemoryGuard(DoubleSupplier usedShare, LongSupplier nanoTime) {
+    MemoryGuard(DoubleSupplier usedShare, Executor afterCollection, LongSupplier nanoTime) {
+        this.afterCollection = afterCollection;
         this.usedShare = usedShare;
         this.nanoTime = nanoTime;
         this.halvedNanos = nanoTime.getAsLong();
         this.checkedNanos = new AtomicLong(halvedNanos);
     }
 
-    /** {@return what measures the heap or the direct memory of this JVM, whichever is fuller} */
-    static DoubleSupplier ofThisJvm() {
-        // Only the pools for old objects support a threshold.
-        List<MemoryPoolMXBean> heap = ManagementFactory.getMemoryPoolMXBeans().stream()
-                .filter(it -> it.getType() == MemoryType.HEAP && it.isUsageThresholdSupported())
-                .toList();
-        List<BufferPoolMXBean> direct = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-                .filter(it -> it.getName().equals("direct"))
-                .toList();
-        List<GarbageCollectorMXBean> collectors = ManagementFactory.getGarbageCollectorMXBeans();
-        DoubleSupplier liveHeap = withoutNewGarbage(
-                () -> heap.stream().mapToDouble(MemoryGuard::usedShareOf).max().orElse(0),
-                () -> collectors.stream()
-                        .mapToLong(GarbageCollectorMXBean::getCollectionCount)
-                        .sum());
-        return () -> Math.max(
-                liveHeap.getAsDouble(),
-                (double) direct.stream()
-                                .mapToLong(BufferPoolMXBean::getMemoryUsed)
-                                .sum()
-                        / PlatformDependent.maxDirectMemory());
-    }
-
-    /**
-     * {@return what counts only the objects that have survived a collection} G1 allocates large arrays, such as large
-     * answers, among the old objects, and frees them with the next collection. Not thread safe.
-     */
-    static DoubleSupplier withoutNewGarbage(DoubleSupplier usedShare, LongSupplier collections) {
-        return new DoubleSupplier() {
-            private long seenCollections = -1;
-            private double survivedShare;
-
-            @Override
-            public double getAsDouble() {
-                long count = collections.getAsLong();
-                double used = usedShare.getAsDouble();
-                survivedShare = count == seenCollections ? Math.min(survivedShare, used) : used;
-                seenCollections = count;
-                return survivedShare;
-            }
-        };
-    }
-
-    /** Other collectors than G1 let garbage fill the pool, so only what a collection has left can count. */
-    private static double usedShareOf(MemoryPoolMXBean pool) {
-        MemoryUsage usage = pool.getName().startsWith("G1") ? pool.getUsage() : pool.getCollectionUsage();
-        return usage == null || usage.getMax() <= 0 ? 0 : (double) usage.getUsed() / usage.getMax();
-    }
-
-    /** {@return what counts the bytes from a connection, until it is closed} */
-    Sender watch(Channel connection) {
-        Sender sender = new Sender(connection);
+    /** {@return what counts the bytes from a connection, until it is closed} The actions run on its thread. */
+    Sender watch(Channel connection, Runnable pause, Runnable resume) {
+        Sender sender = new Sender(connection, pause, resume);
         senders.add(sender);
         var unused = connection.closeFuture().addListener(closed -> senders.remove(sender));
         return sender;
@@ -131,10 +86,14 @@ final class MemoryGuard {
     /** One connection. */
     final class Sender {
         private final Channel connection;
+        private final Runnable pause;
+        private final Runnable resume;
         private final AtomicLong recentBytes = new AtomicLong();
 
-        private Sender(Channel connection) {
+        private Sender(Channel connection, Runnable pause, Runnable resume) {
             this.connection = connection;
+            this.pause = pause;
+            this.resume = resume;
         }
 
         /** Output that the client has not read counts too, because a small request can cause much of it. */
@@ -155,11 +114,11 @@ final class MemoryGuard {
     }
 
     private synchronized void check(long nowNanos) {
-        double used = usedShare.getAsDouble();
-        if (used >= closesFrom && closeLargestSenders(used)) {
-            closesFrom = used + GROWTH;
+        double used = measure();
+        if (used >= pausesFrom && pauseLargestSenders(used)) {
+            pausesFrom = used + GROWTH;
         } else {
-            closesFrom = Math.max(NEARLY_FULL, Math.min(closesFrom, used + GROWTH));
+            pausesFrom = Math.max(NEARLY_FULL, Math.min(pausesFrom, used + GROWTH));
         }
         if (nowNanos - halvedNanos >= HALF_LIFE.toNanos()) {
             halvedNanos = nowNanos;
@@ -167,14 +126,25 @@ final class MemoryGuard {
         }
     }
 
+    /** {@return the used share of the memory} If that is low enough, the paused connections continue. */
+    private double measure() {
+        double used = usedShare.getAsDouble();
+        if (used < NEARLY_FULL && !paused.isEmpty()) {
+            paused.forEach(it -> runOnThreadOf(it.connection, it.resume));
+            endPause();
+        }
+        return used;
+    }
+
     /**
-     * Closes the largest senders that together have sent half of the recent bytes. A few rounds then reach the cause.
+     * Pauses the largest senders that together have sent half of the recent bytes. A few rounds then reach the cause.
      *
      * @return false if all connections are quiet
      */
-    private boolean closeLargestSenders(double used) {
+    private boolean pauseLargestSenders(double used) {
         record Sent(Sender sender, long bytes) {}
         List<Sent> busy = senders.stream()
+                .filter(Predicate.not(Set.copyOf(paused)::contains))
                 .map(it -> new Sent(it, it.recentBytes.get() + it.unsentBytes()))
                 .filter(it -> it.bytes >= (used < CRITICAL ? QUIET_BYTES : QUIET_BYTES / 16))
                 .sorted(Comparator.comparingLong(Sent::bytes).reversed())
@@ -182,23 +152,49 @@ final class MemoryGuard {
         if (busy.isEmpty()) {
             return false;
         }
-        LOG.warn(
-                "The memory of this node is {} % full: it closes the connections that have sent most, first {}",
-                Math.round(100 * used), busy.getFirst().sender.connection.remoteAddress());
+        List<Sender> ofCollection = paused;
+        if (paused.isEmpty()) {
+            afterCollection.execute(() -> closeIfStillFull(ofCollection));
+        }
         long rest = busy.stream().mapToLong(Sent::bytes).sum() / 2;
         for (int i = 0; rest > 0; i++) {
             Sender sender = busy.get(i).sender;
             rest -= busy.get(i).bytes;
-            senders.remove(sender);
-            abort(sender.connection);
+            paused.add(sender);
+            runOnThreadOf(sender.connection, sender.pause);
         }
         return true;
     }
 
+    private synchronized void closeIfStillFull(List<Sender> ofCollection) {
+        double used = measure();
+        if (!ofCollection.isEmpty()) {
+            LOG.warn(
+                    "The memory of this node is {} % full: it closes the connections that have sent most, first {}",
+                    Math.round(100 * used), paused.getFirst().connection.remoteAddress());
+            paused.forEach(senders::remove);
+            paused.forEach(it -> abort(it.connection));
+            endPause();
+        }
+    }
+
+    private void endPause() {
+        paused.clear();
+        paused = new ArrayList<>();
+    }
+
     /** Closes a socket at once. The handlers for HTTP/2 and TLS would wait for its calls, or until its client reads. */
     static void abort(Channel connection) {
-        if (connection.isRegistered()) {
-            connection.eventLoop().execute(() -> connection.unsafe().close(connection.voidPromise()));
+        runOnThreadOf(connection, () -> connection.unsafe().close(connection.voidPromise()));
+    }
+
+    private static void runOnThreadOf(Channel connection, Runnable action) {
+        try {
+            if (connection.isRegistered()) {
+                connection.eventLoop().execute(action);
+            }
+        } catch (RejectedExecutionException e) {
+            // The port is closed, and so is the connection.
         }
     }
 }

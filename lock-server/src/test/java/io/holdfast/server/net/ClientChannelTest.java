@@ -114,6 +114,17 @@ class ClientChannelTest {
     }
 
     @Test
+    void a_client_that_renews_is_read_before_most_small_requests_of_other_connections() {
+        ClientEntry.of(channels.getLast()).recordRenewal();
+
+        awaitBytes(send(100, 100));
+
+        assertThat(reads.indexOf(CONNECTIONS - 1))
+                .isLessThanOrEqualTo(ClientChannel.ReadSlices.SHORT_READS_PER_ITERATION);
+        awaitBytes(2 * send(100, 100));
+    }
+
+    @Test
     void a_slice_ends_with_its_time_so_that_all_backlogs_begin_before_one_ends() {
         awaitBytes(send(BACKLOG_BYTES, BACKLOG_BYTES));
 

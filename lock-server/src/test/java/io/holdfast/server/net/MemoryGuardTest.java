@@ -3,6 +3,9 @@ package io.holdfast.server.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +18,9 @@ class MemoryGuardTest {
 
     private double used;
     private long nanos;
-    private final MemoryGuard guard = new MemoryGuard(() -> used, () -> nanos);
+    private final Deque<Runnable> collections = new ArrayDeque<>();
+    private final List<String> paused = new ArrayList<>();
+    private final MemoryGuard guard = new MemoryGuard(() -> used, collections::add, () -> nanos);
     private final Map<String, EmbeddedChannel> connections = new LinkedHashMap<>();
     private final MemoryGuard.Sender quiet = connect("quiet", 1_000);
 
@@ -32,6 +37,31 @@ class MemoryGuardTest {
         assertThat(closedAt(0.85)).containsExactly("large", "medium");
         assertThat(closedAt(0.90)).containsExactly("large", "medium", "small");
         assertThat(closedAt(0.99)).containsExactly("large", "medium", "small");
+    }
+
+    @Test
+    void garbage_only_pauses_the_largest_senders() {
+        connect("large", 9 * MIB);
+        connect("medium", 3 * MIB);
+
+        assertThat(pausedAt(0.8)).containsExactly("large");
+        assertThat(pausedAt(0.9)).containsExactly("large", "medium");
+        used = 0.3;
+
+        assertThat(closedAfterCollection()).isEmpty();
+        assertThat(paused).isEmpty();
+        assertThat(collections).isEmpty();
+    }
+
+    @Test
+    void a_collection_decides_nothing_about_memory_that_has_filled_again_since_its_start() {
+        connect("large", 9 * MIB);
+        assertThat(pausedAt(0.9)).containsExactly("large");
+        assertThat(pausedAt(0.3)).isEmpty();
+        assertThat(pausedAt(0.9)).containsExactly("large");
+
+        assertThat(closedAfterCollection()).isEmpty();
+        assertThat(closedAfterCollection()).containsExactly("large");
     }
 
     @Test
@@ -58,15 +88,31 @@ class MemoryGuardTest {
 
     private MemoryGuard.Sender connect(String name, int sentBytes) {
         connections.put(name, new EmbeddedChannel());
-        MemoryGuard.Sender sender = guard.watch(connections.get(name));
+        MemoryGuard.Sender sender =
+                guard.watch(connections.get(name), () -> paused.add(name), () -> paused.remove(name));
         sender.received(sentBytes);
         return sender;
     }
 
-    private List<String> closedAt(double usedShare) {
+    private List<String> pausedAt(double usedShare) {
         used = usedShare;
         nanos += MemoryGuard.CHECK_INTERVAL.toNanos();
         quiet.received(1);
+        connections.values().forEach(EmbeddedChannel::runPendingTasks);
+        return paused;
+    }
+
+    private List<String> closedAt(double usedShare) {
+        var unused = pausedAt(usedShare);
+        return collections.isEmpty() ? closed() : closedAfterCollection();
+    }
+
+    private List<String> closedAfterCollection() {
+        collections.remove().run();
+        return closed();
+    }
+
+    private List<String> closed() {
         connections.values().forEach(EmbeddedChannel::runPendingTasks);
         return connections.entrySet().stream()
                 .filter(it -> !it.getValue().isOpen())
@@ -78,7 +124,7 @@ class MemoryGuardTest {
     void large_arrays_count_only_after_they_have_survived_a_collection() {
         double[] share = {0.4};
         long[] collections = {1};
-        DoubleSupplier live = MemoryGuard.withoutNewGarbage(() -> share[0], () -> collections[0]);
+        DoubleSupplier live = JvmMemory.withoutNewGarbage(() -> share[0], () -> collections[0]);
         assertThat(live.getAsDouble()).isEqualTo(0.4);
 
         share[0] = 0.9;

@@ -193,6 +193,7 @@ final class SessionRequests {
         if (from == null) {
             refuseWithoutCredentials(xid, request);
         } else if (request instanceof KeeperRequest.Ping) {
+            client.limits().activity().recordRenewal();
             pings++;
             renew();
         } else if (!(request instanceof KeeperRequest.OnTree)) {

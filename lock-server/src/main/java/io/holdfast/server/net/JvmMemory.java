@@ -1,0 +1,80 @@
+package io.holdfast.server.net;
+
+import io.netty.util.internal.PlatformDependent;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
+import java.lang.management.MemoryUsage;
+import java.util.List;
+import java.util.function.DoubleSupplier;
+import java.util.function.LongSupplier;
+
+/** Measures the memory of this JVM for {@link MemoryGuard}, and collects its garbage. */
+final class JvmMemory {
+    private JvmMemory() {}
+
+    /**
+     * Collects garbage on a new thread, and then runs a task there. With the options of the launcher, the node
+     * continues to work meanwhile.
+     *
+     * <p>G1 frees an answer only with the old objects, if its request has waited long enough to become one. So large
+     * answers can fill the heap with garbage before G1 looks for it by itself.
+     */
+    static void afterCollection(Runnable task) {
+        Thread.ofPlatform().name("holdfast-memory-guard").daemon().start(() -> {
+            System.gc();
+            task.run();
+        });
+    }
+
+    /** {@return what measures the heap or the direct memory of this JVM, whichever is fuller} */
+    static DoubleSupplier usedShare() {
+        // Only the pools for old objects support a threshold.
+        List<MemoryPoolMXBean> heap = ManagementFactory.getMemoryPoolMXBeans().stream()
+                .filter(it -> it.getType() == MemoryType.HEAP && it.isUsageThresholdSupported())
+                .toList();
+        List<BufferPoolMXBean> direct = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+                .filter(it -> it.getName().equals("direct"))
+                .toList();
+        List<GarbageCollectorMXBean> collectors = ManagementFactory.getGarbageCollectorMXBeans();
+        DoubleSupplier liveHeap = withoutNewGarbage(
+                () -> heap.stream().mapToDouble(JvmMemory::usedShareOf).max().orElse(0),
+                () -> collectors.stream()
+                        .mapToLong(GarbageCollectorMXBean::getCollectionCount)
+                        .sum());
+        return () -> Math.max(
+                liveHeap.getAsDouble(),
+                (double) direct.stream()
+                                .mapToLong(BufferPoolMXBean::getMemoryUsed)
+                                .sum()
+                        / PlatformDependent.maxDirectMemory());
+    }
+
+    /**
+     * {@return what counts only the objects that have survived a collection} G1 allocates large arrays, such as large
+     * answers, among the old objects, and frees them with the next collection. Not thread safe.
+     */
+    static DoubleSupplier withoutNewGarbage(DoubleSupplier usedShare, LongSupplier collections) {
+        return new DoubleSupplier() {
+            private long seenCollections = -1;
+            private double survivedShare;
+
+            @Override
+            public double getAsDouble() {
+                long count = collections.getAsLong();
+                double used = usedShare.getAsDouble();
+                survivedShare = count == seenCollections ? Math.min(survivedShare, used) : used;
+                seenCollections = count;
+                return survivedShare;
+            }
+        };
+    }
+
+    /** Other collectors than G1 let garbage fill the pool, so only what a collection has left can count. */
+    private static double usedShareOf(MemoryPoolMXBean pool) {
+        MemoryUsage usage = pool.getName().startsWith("G1") ? pool.getUsage() : pool.getCollectionUsage();
+        return usage == null || usage.getMax() <= 0 ? 0 : (double) usage.getUsed() / usage.getMax();
+    }
+}
