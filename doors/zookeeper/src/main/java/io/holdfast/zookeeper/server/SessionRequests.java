@@ -194,8 +194,14 @@ final class SessionRequests {
             refuseWithoutCredentials(xid, request);
         } else if (request instanceof KeeperRequest.Ping) {
             client.limits().activity().recordRenewal();
-            pings++;
-            renew();
+            if (commands == 0 && canHoldLocks && !from.caller.name().isEmpty()) {
+                // Only a command moves a principal's session to this connection. A client with a certificate sends no
+                // auth packet, and a holder can have nothing else to send.
+                submit(xid, request, PING, from, frame.length());
+            } else {
+                pings++;
+                renew();
+            }
         } else if (!(request instanceof KeeperRequest.OnTree)) {
             submit(xid, request, PING, from, frame.length());
         } else if (frame.length() > door.settings.maxRequestBytes()
@@ -327,13 +333,13 @@ final class SessionRequests {
         }
         afterLastCommand = submitted;
         ofLastCommand = from;
-        boolean isAuth = request instanceof KeeperRequest.Auth;
-        if (isAuth || request instanceof KeeperRequest.CloseSession) {
+        boolean isLogin = request instanceof KeeperRequest.Auth || request instanceof KeeperRequest.Ping;
+        if (isLogin || request instanceof KeeperRequest.CloseSession) {
             // A ping must not overtake the command that moves the session to this connection, or that ends it.
             pausedUntil = submitted;
         }
-        RequestClass requestClass = isAuth && !hasLoggedIn ? RequestClass.RELEASE : RequestClass.OTHER;
-        hasLoggedIn |= isAuth;
+        RequestClass requestClass = isLogin && !hasLoggedIn ? RequestClass.RELEASE : RequestClass.OTHER;
+        hasLoggedIn |= isLogin;
         copyReads();
         sendCommand(pending, stored, requestClass);
     }
@@ -476,7 +482,7 @@ final class SessionRequests {
             audit(pending, details(pending.request));
         }
         // A client restores its watches after its credentials. Until then, it has not seen later changes.
-        if (pending.request instanceof KeeperRequest.Auth) {
+        if (pending.request instanceof KeeperRequest.Auth || pending.request instanceof KeeperRequest.Ping) {
             output.sendReply(pending.xid, 0, error, body);
             return;
         }

@@ -17,6 +17,7 @@ import io.holdfast.zookeeper.tree.TreeKeyspace;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
@@ -114,6 +115,48 @@ class KeeperPermissionsTest {
         assertThat(moved.auth("old:old-token")).isZero();
         assertThat(moved.delete("/job")).isZero();
         assertThat(WireClient.of(node).auth("old:old-token")).isEqualTo(AUTH_FAILED);
+    }
+
+    private void useCertificateOf(String name) {
+        node.certificate = Optional.of(node.principals.get(name + "-token"));
+    }
+
+    @Test
+    void a_holder_with_a_certificate_keeps_its_lock_if_it_only_pings_after_a_reconnect() {
+        useCertificateOf("shop");
+        WireClient first = WireClient.of(node);
+        first.create("/orders", CONTAINER);
+        first.create("/orders/1", EPHEMERAL);
+
+        WireClient moved = first.resume(node);
+        for (int i = 0; i < 12; i++) {
+            assertThat(moved.call(OpCode.ping).xid()).isEqualTo(-2);
+            node.pass(Duration.ofMillis(WireClient.TIMEOUT_MILLIS / 4));
+        }
+
+        assertThat(node.holders("orders/1")).hasSize(1);
+    }
+
+    @Test
+    void a_ping_with_the_certificate_of_another_principal_does_not_take_a_session() {
+        WireClient shop = holder();
+        useCertificateOf("mail");
+
+        WireClient thief = shop.resume(node);
+        thief.send(OpCode.ping);
+
+        assertThat(thief.receive()).isEmpty();
+        assertThat(shop.delete("/orders/1")).isZero();
+    }
+
+    @Test
+    void a_holder_with_a_certificate_and_other_credentials_resumes_its_session() {
+        useCertificateOf("mail");
+
+        WireClient moved = holder().resume(node);
+
+        assertThat(moved.auth("shop:shop-token")).isZero();
+        assertThat(moved.delete("/orders/1")).isZero();
     }
 
     @Test

@@ -71,6 +71,9 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
     /** Whether a client needs no credentials although principals exist. */
     boolean admitsAnybody;
 
+    /** The caller of connections that do not log in, as if they had its certificate. */
+    Optional<DoorCaller> certificate = Optional.empty();
+
     /** A closed connection keeps its account, so that tests see bytes that the door does not return. */
     NodeMemory buffers = new NodeMemory(32L << 20);
 
@@ -274,6 +277,9 @@ final class MemoryNode extends KeyspaceTable implements DoorContext {
 
         @Override
         public Optional<DoorCaller> caller() {
+            if (certificate.isPresent() && !hasLoggedIn()) {
+                return certificate;
+            }
             return admitsAnybody && !hasLoggedIn() ? Optional.of(ANYBODY) : super.caller();
         }
 
