@@ -56,23 +56,25 @@ final class ClusterAnswers {
         return Math.max(applied, answered.get());
     }
 
+    /** RabbitMQ asks before it logs in. Such a client learns nothing about the stored data. */
     void status(EtcdCall call) {
         DoorCluster cluster = node.cluster();
+        StatusResponse.Builder status = StatusResponse.newBuilder()
+                .setVersion(VERSION)
+                .setLeader(cluster.leaderId().map(ClusterAnswers::id).orElse(0L))
+                .setRaftTerm(cluster.term());
+        if (call.isAnonymous()) {
+            call.answer(0, status.build().toByteString());
+            return;
+        }
+        var unused = call.caller();
         long bytes = node.readHere(HostedKeyspace::bytes);
         long appliedIndex = cluster.members().stream()
                 .filter(it -> it.id().equals(cluster.nodeId()))
                 .mapToLong(DoorCluster.Member::appliedIndex)
                 .sum();
-        StatusResponse status = StatusResponse.newBuilder()
-                .setVersion(VERSION)
-                .setDbSize(bytes)
-                .setDbSizeInUse(bytes)
-                .setLeader(cluster.leaderId().map(ClusterAnswers::id).orElse(0L))
-                .setRaftIndex(appliedIndex)
-                .setRaftAppliedIndex(appliedIndex)
-                .setRaftTerm(cluster.term())
-                .build();
-        call.answer(localRevision(), status.toByteString());
+        status.setDbSize(bytes).setDbSizeInUse(bytes).setRaftIndex(appliedIndex).setRaftAppliedIndex(appliedIndex);
+        call.answer(localRevision(), status.build().toByteString());
     }
 
     /** There are no alarms: a full store accepts writes again as soon as it has room. */

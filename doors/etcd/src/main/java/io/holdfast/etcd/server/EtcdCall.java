@@ -128,7 +128,7 @@ final class EtcdCall {
             if (requiresLeader && connection.node().cluster().leaderId().isEmpty()) {
                 throw EtcdError.NO_LEADER.exception();
             }
-            if (method.kind() != EtcdMethod.Kind.ANONYMOUS) {
+            if (method.needsCredentials()) {
                 caller();
             }
             if (method.streamsResponses()) {
@@ -290,6 +290,11 @@ final class EtcdCall {
     /** {@return the caller with its current permissions} Throws {@link EtcdError.Thrown} if it has none. */
     DoorCaller caller() {
         return client().caller().orElseThrow(EtcdError.INVALID_TOKEN::exception);
+    }
+
+    /** {@return whether the call has no token, and its connection has no permissions without one} */
+    boolean isAnonymous() {
+        return token.isEmpty() && !connection.hasCaller();
     }
 
     private DoorClient client() {
@@ -475,6 +480,13 @@ final class EtcdCall {
                     .build()
                     .toByteString()
                     .concat(response));
+        }
+    }
+
+    /** Sends a response of a service that is not etcd's own. */
+    void sendWithoutHeader(Message response) {
+        if (!isClosed) {
+            transport.send(response.toByteString());
         }
     }
 

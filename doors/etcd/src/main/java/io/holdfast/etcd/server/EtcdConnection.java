@@ -139,6 +139,11 @@ final class EtcdConnection {
         return fork;
     }
 
+    /** {@return whether calls without a token are served, because of a certificate or an open cluster} */
+    boolean hasCaller() {
+        return client.knowsPermissions() && client.caller().isPresent();
+    }
+
     /** Stops sharing a client after a command with an unknown outcome, because all its later commands would fail. */
     void discard(DoorClient broken) {
         shared.values().removeIf(it -> it.client.equals(broken));

@@ -25,6 +25,8 @@ record EtcdMethod(
         UNARY,
         /** A unary method that needs no credentials. */
         ANONYMOUS,
+        /** A stream of responses that needs no credentials. */
+        ANONYMOUS_STREAM,
         RESPONSE_STREAM,
         TWO_STREAMS
     }
@@ -34,11 +36,15 @@ record EtcdMethod(
         return path.substring(path.indexOf('.') + 1);
     }
 
+    boolean needsCredentials() {
+        return kind != Kind.ANONYMOUS && kind != Kind.ANONYMOUS_STREAM;
+    }
+
     boolean streamsRequests() {
         return kind == Kind.TWO_STREAMS;
     }
 
     boolean streamsResponses() {
-        return kind == Kind.TWO_STREAMS || kind == Kind.RESPONSE_STREAM;
+        return kind == Kind.TWO_STREAMS || kind == Kind.RESPONSE_STREAM || kind == Kind.ANONYMOUS_STREAM;
     }
 }

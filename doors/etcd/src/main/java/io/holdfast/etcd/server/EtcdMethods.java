@@ -15,6 +15,8 @@ import io.holdfast.etcd.v1.DeleteRangeResponse;
 import io.holdfast.etcd.v1.EmptyRequest;
 import io.holdfast.etcd.v1.EmptyResponse;
 import io.holdfast.etcd.v1.EtcdCommand;
+import io.holdfast.etcd.v1.HealthRequest;
+import io.holdfast.etcd.v1.HealthResponse;
 import io.holdfast.etcd.v1.LeaderRequest;
 import io.holdfast.etcd.v1.LeaderResponse;
 import io.holdfast.etcd.v1.LeaseGrantRequest;
@@ -45,7 +47,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The RPCs that the door serves. gRPC and the JSON gateway share this table, so both serve the same ones. */
+/** The RPCs that the door serves. gRPC and the JSON gateway share this table. */
 final class EtcdMethods {
     private static final int MAX_SHOWN_PATH = 100;
 
@@ -179,7 +181,7 @@ final class EtcdMethods {
             unary(
                     "/etcdserverpb.Maintenance/Status",
                     "maintenance/status",
-                    Kind.UNARY,
+                    Kind.ANONYMOUS,
                     EmptyRequest.getDefaultInstance(),
                     StatusResponse.getDefaultInstance(),
                     (call, it) -> call.connection().cluster().status(call)),
@@ -203,7 +205,9 @@ final class EtcdMethods {
                     Kind.ANONYMOUS,
                     AuthenticateRequest.getDefaultInstance(),
                     AuthenticateResponse.getDefaultInstance(),
-                    EtcdMethods::authenticate));
+                    EtcdMethods::authenticate),
+            health("Check", Kind.ANONYMOUS),
+            health("Watch", Kind.ANONYMOUS_STREAM));
 
     private static final Map<String, EtcdMethod> BY_GRPC_PATH =
             ALL.stream().collect(Collectors.toMap(EtcdMethod::path, it -> it));
@@ -255,6 +259,17 @@ final class EtcdMethods {
     private static <R extends Message> EtcdMethod unary(
             String path, String jsonPaths, Kind kind, R request, Message response, BiConsumer<EtcdCall, R> handler) {
         return method(path, jsonPaths, kind, request, response, call -> it -> handler.accept(call, (R) it));
+    }
+
+    /** The JSON gateway has {@code /health} instead. */
+    private static EtcdMethod health(String name, Kind kind) {
+        return new EtcdMethod(
+                "/grpc.health.v1.Health/" + name,
+                List.of(),
+                kind,
+                HealthRequest.getDefaultInstance(),
+                HealthResponse.getDefaultInstance(),
+                HealthCall::new);
     }
 
     private static EtcdCommand.Builder command() {

@@ -19,6 +19,7 @@ import io.holdfast.etcd.v1.CompactionRequest;
 import io.holdfast.etcd.v1.DeleteRangeRequest;
 import io.holdfast.etcd.v1.EmptyRequest;
 import io.holdfast.etcd.v1.EtcdCommand;
+import io.holdfast.etcd.v1.HealthRequest;
 import io.holdfast.etcd.v1.LeaderKey;
 import io.holdfast.etcd.v1.LeaderRequest;
 import io.holdfast.etcd.v1.LeaseGrantRequest;
@@ -665,6 +666,45 @@ class EtcdPortTest {
         assertThat(client.call("watch", watch("stock/1", 0)).toString()).contains("permission denied");
 
         assertThat(node.audit).containsExactly("? KV/Put", "? Auth/Authenticate", "shop KV/Put", "shop Watch/Watch");
+    }
+
+    @Test
+    void the_status_shows_sizes_only_to_a_client_with_credentials() {
+        node.callers.put("secret", shop("orders/"));
+        client.metadata.put("token", "secret");
+        assertThat(client.call("kv/put", put("orders/1", "")).has("header")).isTrue();
+        assertThat(status().keySet()).contains("leader", "dbSize");
+
+        client.metadata.put("token", "wrong");
+        assertError(status(), EtcdError.INVALID_TOKEN);
+
+        client.metadata.clear();
+        assertThat(status().keySet()).contains("leader", "version").doesNotContain("dbSize", "raftIndex");
+    }
+
+    private JsonObject status() {
+        return client.call("maintenance/status", EmptyRequest.getDefaultInstance());
+    }
+
+    @Test
+    void the_health_service_needs_no_token_and_follows_the_node() {
+        node.callers.put("secret", shop("orders/"));
+        Responses watch = health("Watch", "");
+
+        assertThat(watch.next().get("status").getAsString()).isEqualTo("SERVING");
+        assertThat(health("Check", "").next().get("status").getAsString()).isEqualTo("SERVING");
+        node.hasLeader = false;
+        assertThat(watch.next().get("status").getAsString()).isEqualTo("NOT_SERVING");
+        assertThat(health("Check", "").next().get("status").getAsString()).isEqualTo("NOT_SERVING");
+
+        assertThat(health("Watch", "other").next().get("status").getAsString()).isEqualTo("SERVICE_UNKNOWN");
+        assertThat(health("Check", "other").next()).isEqualTo(EtcdTestClient.error(5, "unknown service"));
+    }
+
+    private Responses health(String method, String service) {
+        return client.open(
+                EtcdMethods.grpc("/grpc.health.v1.Health/" + method),
+                HealthRequest.newBuilder().setService(service).build());
     }
 
     @Test
