@@ -48,15 +48,7 @@ final class LeaderWatch implements AutoCloseable {
     /** Added to the time between two heartbeats, because they can be late on a busy machine. */
     private static final Duration HEARTBEAT_DELAY = Duration.ofMillis(75);
 
-    /**
-     * Time between the candidacies of two followers. It is enough for an election, so that they do not split the votes.
-     */
-    private static final Duration CANDIDATE_INTERVAL = Duration.ofMillis(250);
-
     private static final Duration PAUSE = Duration.ofMillis(100);
-
-    /** How long to wait until the other followers report their progress. */
-    private static final Duration PROBE_TIMEOUT = Duration.ofMillis(150);
 
     private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(150);
 
@@ -67,6 +59,12 @@ final class LeaderWatch implements AutoCloseable {
     private final PeerCheck check;
     private final RaftGroupId groupId;
     private final long heartbeatMillis;
+
+    /** The time between the candidacies of two followers. It is enough for an election, so they do not split votes. */
+    private final long candidateIntervalMillis;
+
+    /** How long to wait until the other followers report their progress. */
+    private final Duration probeTimeout;
 
     // The leader at the last call of poll().
     private @Nullable RaftPeer leader;
@@ -80,6 +78,9 @@ final class LeaderWatch implements AutoCloseable {
         this.groupId = RaftSettings.groupId(config);
         this.heartbeatMillis =
                 PeerRpc.heartbeatInterval(config.electionTimeoutMin()).toMillis();
+        // Distant nodes have longer timeouts.
+        this.candidateIntervalMillis = Math.max(250, config.electionTimeoutMin().toMillis() / 2);
+        this.probeTimeout = Duration.ofMillis(leastRetryDelayMillis(config.electionTimeoutMin()));
     }
 
     /** Watches the current leader. Must be called several times a second. */
@@ -146,7 +147,7 @@ final class LeaderWatch implements AutoCloseable {
      */
     private boolean awaitTurn(RaftPeer peer) throws IOException, InterruptedException {
         long requiredMillis =
-                heartbeatMillis + HEARTBEAT_DELAY.toMillis() + earlierCandidates(peer) * CANDIDATE_INTERVAL.toMillis();
+                heartbeatMillis + HEARTBEAT_DELAY.toMillis() + earlierCandidates(peer) * candidateIntervalMillis;
         Thread.sleep(Math.max(0, requiredMillis - silenceMillis()));
         return silenceMillis() >= requiredMillis;
     }
@@ -158,7 +159,7 @@ final class LeaderWatch implements AutoCloseable {
                 .filter(it -> !it.getId().equals(peer.getId()) && !it.getId().equals(server.getId()))
                 .toList();
         try (PeerProbe probe = new PeerProbe(config, check)) {
-            Map<String, LogProgress> progress = probe.progress(others, PROBE_TIMEOUT);
+            Map<String, LogProgress> progress = probe.progress(others, probeTimeout);
             TermIndex last = division.getRaftLog().getLastEntryTermIndex();
             LogProgress own = last == null
                     ? null
@@ -255,9 +256,12 @@ final class LeaderWatch implements AutoCloseable {
      * waits too briefly deposes the winner. Votes take longer on slow disks and networks, which have longer timeouts.
      */
     static long retryDelayMillis(Duration electionTimeoutMin) {
-        long least =
-                Math.max(MIN_RETRY_DELAY.toMillis(), electionTimeoutMin.toMillis() * RETRY_PERCENT_OF_TIMEOUT / 100);
+        long least = leastRetryDelayMillis(electionTimeoutMin);
         return ThreadLocalRandom.current().nextLong(least, 2 * least);
+    }
+
+    private static long leastRetryDelayMillis(Duration electionTimeoutMin) {
+        return Math.max(MIN_RETRY_DELAY.toMillis(), electionTimeoutMin.toMillis() * RETRY_PERCENT_OF_TIMEOUT / 100);
     }
 
     /** Stops watching until the next call of {@link #poll}. */
