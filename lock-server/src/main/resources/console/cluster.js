@@ -165,9 +165,6 @@ export function health() {
   if (deadlocks(cluster.waits || []).length) {
     return { level: 'warn', title: 'The cluster works, but some clients wait for each other.', advice: '', more }
   }
-  if (cluster.probableDeadlock.length) {
-    return { level: 'warn', title: 'The cluster works, but some clients probably wait for each other.', advice: '', more }
-  }
   return {
     level: 'good',
     title: 'The cluster is healthy.',

@@ -5,7 +5,7 @@ import { get, getOrStale, post } from './api.js'
 import {
   confirm, duration, field, h, leaseBar, live, number, originText, ownerName, ownerText, plural, problemText, table, time, visible,
 } from './ui.js'
-import { chain, deadlocks, deadlockNote, ownerKey, waitLine } from './waits.js'
+import { chain, cycles, deadlockNote, ownerKey, waitLine } from './waits.js'
 
 const MODES = { EXCLUSIVE: 'exclusive', SHARED: 'shared', SEMAPHORE: 'semaphore' }
 
@@ -35,7 +35,7 @@ function page(name, { lock: now, history, edges, probable, isStale }) {
   const waiters = now?.waiters || []
   const past = holds(history.events || [])
   const ahead = chain(edges, holders.map(it => it.owner))
-  const cycle = deadlocks(edges).filter(it => it.name === name || ahead.includes(it))
+  const cycle = cycles(edges).filter(it => it.name === name || ahead.includes(it))
   return [
     h('h1', { class: name.length > 80 ? 'lock-name long' : 'lock-name' }, h('bdi', null, visible(name))),
     h('p', { class: 'summary' }, summary(now, holders, past, isStale)),

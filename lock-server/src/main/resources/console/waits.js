@@ -5,7 +5,10 @@ import { h, lockName, ownerText } from './ui.js'
 export const ownerKey = owner => owner.id ?? `session ${owner.sessionId}`
 
 /** The edges that belong to deadlocks. Without them, each chain of waits ends at a client that can continue. */
-export function deadlocks(edges) {
+export const deadlocks = edges => cycles(edges.filter(it => it.waiterOrigin?.protocol !== 'etcd'))
+
+/** The keys of one etcd lease can be candidates of several elections, so their cycle is only a probable deadlock. */
+export function cycles(edges) {
   let rest = edges
   for (;;) {
     const waiters = new Set(rest.map(it => ownerKey(it.waiter)))
@@ -40,9 +43,9 @@ export const waitLine = edge => h('li', null,
 export function deadlockNote(edges, probable = []) {
   const locked = deadlocks(edges)
   const [title, text, cycle] = locked.length > 0
-    ? ['Deadlock. ', 'These clients wait for each other and cannot continue.', locked]
-    : ['Probable deadlock. ', 'These processes wait for each other, unless another thread of one of them releases its lock.', probable]
-  return cycle.length > 0 && h('section', { class: 'note bad' },
-    h('strong', null, title), text, ' Open a lock to find its holder. Stop that process, or else revoke the lock:',
+    ? ['Deadlock. ', 'These clients wait for each other and cannot continue. Open a lock to find its holder. Stop that process, or else revoke the lock:', locked]
+    : ['Probable deadlock. ', 'These processes wait for each other, unless another thread of one of them releases its lock. Standbys in elections and members of groups look the same, and need no action:', probable.length > 0 ? probable : cycles(edges)]
+  return cycle.length > 0 && h('section', { class: locked.length > 0 ? 'note bad' : 'note' },
+    h('strong', null, title), text,
     h('ul', null, cycle.slice(0, 10).map(waitLine)))
 }

@@ -364,6 +364,19 @@ public final class LockTable {
                 .orElse(0L);
     }
 
+    /**
+     * Tells whether an owner waits as the standby of an election.
+     *
+     * @param name the lock
+     * @param owner the waiting owner
+     * @return false if that is not known, or if the owner does not wait for this lock
+     */
+    public boolean isCandidate(LockName name, LeaseOwner owner) {
+        Lock lock = state.lock(name);
+        QueuedWaiter waiter = lock == null ? null : lock.queue.of(owner);
+        return waiter != null && isCandidate(waiter);
+    }
+
     private boolean isCandidate(QueuedWaiter waiter) {
         HostedKeyspace host = state.keyspaces.get(waiter.lease.keyspace());
         if (host != null && waiter.lease instanceof LeaseState.OfKey key) {

@@ -232,5 +232,6 @@ class NightCallIT {
                             "waits for orders/zookeeper, held by")
                     .contains("[ZooKeeper client]; the first is at 127.0.0.1:", "[Python process "));
         }
+        assertThat(setup.attempt(ADMIN, "holdfast doctor").output()).containsPattern("note +locks +probable deadlock");
     }
 }

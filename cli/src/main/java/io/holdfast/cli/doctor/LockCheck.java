@@ -94,11 +94,11 @@ final class LockCheck {
     }
 
     private Finding deadlock(WaitCycle cycle) {
-        return Finding.of(
+        return new Finding(
                 "locks",
+                cycle.isProbable() ? Finding.State.NOTE : Finding.State.PROBLEM,
                 cycle.lines(),
-                cycle.edges().stream().map(edge -> get(edge.name())).toList(),
-                "");
+                cycle.edges().stream().map(edge -> get(edge.name())).distinct().toList());
     }
 
     /** {@return a command that changes nothing: only a person can tell whether a holder is stuck or at work} */

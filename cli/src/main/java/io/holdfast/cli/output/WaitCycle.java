@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * Clients that wait for each other.
  *
  * @param edges the cycle in its order
- * @param isProbable whether it is a cycle of processes, and not of owners or sessions
+ * @param isProbable whether it is a cycle of processes or etcd leases, whose threads need not be blocked
  */
 public record WaitCycle(List<WaitEdge> edges, boolean isProbable) {
     /** {@return a deadlock in a graph; a certain one if there is any} */
@@ -31,14 +31,24 @@ public record WaitCycle(List<WaitEdge> edges, boolean isProbable) {
     }
 
     private static Stream<WaitCycle> all(WaitGraph graph) {
-        return Stream.of(new WaitCycle(in(graph.edges()), false), new WaitCycle(graph.probableDeadlock(), true))
+        // The keys of one etcd lease can be candidates of several elections, or entries of a registry.
+        List<WaitEdge> blocked = graph.edges().stream()
+                .filter(edge -> edge.waiterOrigin()
+                        .filter(it -> it.protocol().equals("etcd"))
+                        .isEmpty())
+                .toList();
+        return Stream.of(
+                        new WaitCycle(in(blocked), false),
+                        new WaitCycle(in(graph.edges()), true),
+                        new WaitCycle(graph.probableDeadlock(), true))
                 .filter(it -> !it.edges.isEmpty());
     }
 
     /** {@return what it is, and then a line for each edge} */
     public List<String> lines() {
         String head = isProbable
-                ? "probable deadlock: these processes wait for each other, unless another thread of one of them releases its lock"
+                ? "probable deadlock: these processes wait for each other, unless another thread of one of them releases its lock."
+                        + " Standbys in elections and members of groups look the same, and need no action"
                 : "deadlock: these clients wait for each other until one of them releases a lock or gives up";
         return Stream.concat(Stream.of(head), edges.stream().map(LockText::edge))
                 .toList();

@@ -8,7 +8,6 @@ import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
-import io.holdfast.core.view.LockView;
 import io.holdfast.core.view.WaitExplanation;
 import io.holdfast.core.view.WaitForEdge;
 import io.holdfast.core.view.WaitForGraph;
@@ -109,7 +108,7 @@ final class InspectEndpoint extends InspectServiceGrpc.InspectServiceImplBase {
     }
 
     /** The graph, and the locks in it as far as the search for deadlocks needs them. */
-    private record Waits(WaitForGraph graph, List<LockView> locks) {}
+    private record Waits(WaitForGraph graph, List<ProbableDeadlock.BlockedLock> locks) {}
 
     private static Function<LockTable, Waits> query(ListWaitsRequest request) {
         RequestValidator fields = new RequestValidator();

@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>The threads of busy processes form such cycles all the time, and resolve them. So only waits and holds count that
  * have lasted for a while, and a process that waits for itself does not count. Neither does a semaphore, of which any
- * holder can release a permit.
+ * holder can release a permit, nor the standby of an election.
  */
 final class ProbableDeadlock {
     static final long MIN_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -31,21 +31,32 @@ final class ProbableDeadlock {
     /** Limits the work for locks with many holders and many waiters. */
     private static final int MAX_PAIRS = 20_000;
 
+    /** A lock, and those of its waiters whose threads can be blocked. */
+    record BlockedLock(LockName name, List<HoldView> holders, List<WaiterView> waiters) {}
+
     private record Step(WaitForEdge edge, String waiter, String holder) {}
 
     private ProbableDeadlock() {}
 
     /** {@return the locks of a graph, without the one at which it was cut} They are no larger than the graph. */
-    static List<LockView> locksOf(WaitForGraph graph, LockTable table) {
+    static List<BlockedLock> locksOf(WaitForGraph graph, LockTable table) {
         List<LockName> names =
                 graph.edges().stream().map(WaitForEdge::name).distinct().toList();
         return names.subList(0, Math.max(0, names.size() - (graph.isTruncated() ? 1 : 0))).stream()
                 .flatMap(name -> table.lock(name, graph.edges().size()).stream())
+                .map(lock -> withoutStandbys(lock, table))
                 .toList();
     }
 
+    private static BlockedLock withoutStandbys(LockView lock, LockTable table) {
+        List<WaiterView> blocked = lock.waiters().stream()
+                .filter(it -> !table.isCandidate(lock.name(), it.owner()))
+                .toList();
+        return new BlockedLock(lock.name(), lock.holders(), blocked);
+    }
+
     /** {@return the edges of one cycle in their order, each from a waiter to a holder; empty if there is none} */
-    static List<WaitForEdge> among(List<LockView> locks) {
+    static List<WaitForEdge> among(List<BlockedLock> locks) {
         Map<String, List<Step>> steps = steps(locks);
         Set<String> visited = new HashSet<>();
         for (String first : steps.keySet()) {
@@ -81,10 +92,10 @@ final class ProbableDeadlock {
     }
 
     /** {@return for each process, its waits for other processes} */
-    private static Map<String, List<Step>> steps(List<LockView> locks) {
+    private static Map<String, List<Step>> steps(List<BlockedLock> locks) {
         Map<String, List<Step>> steps = new LinkedHashMap<>();
         int pairs = 0;
-        for (LockView lock : locks) {
+        for (BlockedLock lock : locks) {
             Map<String, HoldView> holders = new LinkedHashMap<>();
             lock.holders().stream()
                     .filter(it ->

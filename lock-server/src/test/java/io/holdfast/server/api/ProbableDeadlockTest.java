@@ -7,6 +7,7 @@ import io.holdfast.core.command.Command;
 import io.holdfast.core.model.Bounds;
 import io.holdfast.core.model.ClientOrigin;
 import io.holdfast.core.model.FeatureLevel;
+import io.holdfast.core.model.HoldTerms;
 import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.Limits;
 import io.holdfast.core.model.LockName;
@@ -33,6 +34,10 @@ class ProbableDeadlockTest {
 
     /** Each request has an owner and a connection of its own. */
     private void request(String protocol, String owner, String name, String lock) {
+        request(protocol, owner, name, lock, HoldTerms.PLAIN);
+    }
+
+    private void request(String protocol, String owner, String name, String lock, HoldTerms terms) {
         String origin = new ClientOrigin(protocol, "10.0.0.1:" + index, "", name).encode();
         apply(new Command.Acquire(
                 new LeaseOwner.OneShot(owner),
@@ -40,7 +45,10 @@ class ProbableDeadlockTest {
                 new RequestIdentity.Identified(1, index, nanos),
                 TimeUnit.HOURS.toNanos(1),
                 Bounds.WAIT_FOREVER,
-                ClientOrigin.attach("label", origin)));
+                ClientOrigin.attach("label", origin),
+                terms,
+                false,
+                ""));
     }
 
     private void python(int pid, String lock) {
@@ -71,6 +79,17 @@ class ProbableDeadlockTest {
 
         assertThat(cycleAfter(4)).isEmpty();
         assertThat(cycleAfter(1)).containsExactlyInAnyOrder("a", "b");
+    }
+
+    @Test
+    void two_leaders_that_stand_by_for_each_other_are_no_deadlock() {
+        HoldTerms candidate = HoldTerms.PLAIN.withValue("host:1");
+        request("http", "w", "Python process host 1", "a", candidate);
+        request("http", "x", "Python process host 2", "b", candidate);
+        request("http", "y", "Python process host 1", "b", candidate);
+        request("http", "z", "Python process host 2", "a", candidate);
+
+        assertThat(cycleAfter(60)).isEmpty();
     }
 
     @Test
