@@ -15,7 +15,7 @@ public interface ClientActivity {
     /** Counts a request. */
     default void request() {}
 
-    /** Records that the client has sent a renewal. Its later requests are then read before those of other clients. */
+    /** Records that the client has sent a renewal. Its later requests do not wait for clients that never renew. */
     default void recordRenewal() {}
 
     /** Counts an error in a reply. The usual "no" of a lock recipe is none. */

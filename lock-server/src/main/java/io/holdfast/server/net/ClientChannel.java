@@ -13,8 +13,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * The socket of a client. A backlog is read only in {@link TimeSlices}. So are a few bytes, if many sockets have some
- * and this client has never sent a renewal. Used only by the thread of the connection.
+ * The socket of a client. A backlog is read only in {@link TimeSlices}, and so are a few bytes if many sockets have
+ * some. Used only by the thread of the connection.
  *
  * <p>Netty would read up to 1 MiB from each socket in one iteration of its event loop, which can be 10,000 requests.
  * With hundreds of such connections, or thousands with one request each, a renewal would wait for seconds (invariant
@@ -28,16 +28,20 @@ final class ClientChannel extends NioSocketChannel {
     static final int READS_PER_SLICE = 32;
 
     /**
-     * The time slices of one port.
+     * The time slices of one port. Each of the three queues has its part of each iteration, so none starves.
      *
      * @param ofBacklogs for sockets with many bytes
-     * @param ofShortReads for sockets with a few bytes, which must not wait for the backlogs
+     * @param ofHolders for sockets with a few bytes whose clients have sent a renewal before
+     * @param ofOthers for the other sockets with a few bytes
      */
-    record ReadSlices(TimeSlices ofBacklogs, TimeSlices ofShortReads) {
+    record ReadSlices(TimeSlices ofBacklogs, TimeSlices ofHolders, TimeSlices ofOthers) {
         static final int SHORT_READS_PER_ITERATION = 16;
 
         ReadSlices() {
-            this(new TimeSlices(1), new TimeSlices(SHORT_READS_PER_ITERATION));
+            this(
+                    new TimeSlices(1),
+                    new TimeSlices(SHORT_READS_PER_ITERATION),
+                    new TimeSlices(SHORT_READS_PER_ITERATION));
         }
     }
 
@@ -85,10 +89,11 @@ final class ClientChannel extends NioSocketChannel {
         if (needsSlice || client.isNode()) {
             return needsSlice;
         }
+        TimeSlices shortReads = client.hasRenewed() ? slices.ofHolders : slices.ofOthers;
         if (hasManyBytes()) {
             waitForSlice(slices.ofBacklogs, () -> runSlice(true));
-        } else if (!client.hasRenewed() && !slices.ofShortReads.tryRunNow(eventLoop())) {
-            waitForSlice(slices.ofShortReads, () -> runSlice(false));
+        } else if (!shortReads.tryRunNow(eventLoop())) {
+            waitForSlice(shortReads, () -> runSlice(false));
         }
         return needsSlice;
     }

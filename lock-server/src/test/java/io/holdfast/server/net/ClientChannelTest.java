@@ -27,6 +27,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Uses a real Netty server with one thread, and a clock that only the test moves. */
 class ClientChannelTest {
@@ -113,9 +115,12 @@ class ClientChannelTest {
         assertThat(reads.indexOf(CONNECTIONS - 1)).isLessThan(3);
     }
 
-    @Test
-    void a_client_that_renews_is_read_before_most_small_requests_of_other_connections() {
-        ClientEntry.of(channels.getLast()).recordRenewal();
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void clients_that_renew_and_other_clients_do_not_wait_for_all_small_requests_of_each_other(boolean lastRenews) {
+        channels.stream()
+                .filter(it -> it.equals(channels.getLast()) == lastRenews)
+                .forEach(it -> ClientEntry.of(it).recordRenewal());
 
         awaitBytes(send(100, 100));
 
