@@ -365,16 +365,21 @@ public final class LockTable {
     }
 
     /**
-     * Tells whether an owner waits as the standby of an election.
+     * Returns the owners that are known to wait as the standbys of an election.
      *
      * @param name the lock
-     * @param owner the waiting owner
-     * @return false if that is not known, or if the owner does not wait for this lock
+     * @param maxWaiters how many of the first waiters are examined, ≥ 0
+     * @return the owners
      */
-    public boolean isCandidate(LockName name, LeaseOwner owner) {
+    public List<LeaseOwner> candidates(LockName name, int maxWaiters) {
         Lock lock = state.lock(name);
-        QueuedWaiter waiter = lock == null ? null : lock.queue.of(owner);
-        return waiter != null && isCandidate(waiter);
+        return lock == null
+                ? List.of()
+                : lock.queue.all().stream()
+                        .limit(maxWaiters)
+                        .filter(this::isCandidate)
+                        .map(waiter -> waiter.lease.owner())
+                        .toList();
     }
 
     private boolean isCandidate(QueuedWaiter waiter) {

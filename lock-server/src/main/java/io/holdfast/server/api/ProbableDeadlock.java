@@ -1,6 +1,7 @@
 package io.holdfast.server.api;
 
 import io.holdfast.core.LockTable;
+import io.holdfast.core.model.LeaseOwner;
 import io.holdfast.core.model.LockName;
 import io.holdfast.core.view.HoldView;
 import io.holdfast.core.view.LockView;
@@ -49,8 +50,10 @@ final class ProbableDeadlock {
     }
 
     private static BlockedLock withoutStandbys(LockView lock, LockTable table) {
+        Set<LeaseOwner> standbys =
+                Set.copyOf(table.candidates(lock.name(), lock.waiters().size()));
         List<WaiterView> blocked = lock.waiters().stream()
-                .filter(it -> !table.isCandidate(lock.name(), it.owner()))
+                .filter(it -> !standbys.contains(it.owner()))
                 .toList();
         return new BlockedLock(lock.name(), lock.holders(), blocked);
     }

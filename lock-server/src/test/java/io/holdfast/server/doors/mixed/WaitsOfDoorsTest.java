@@ -2,6 +2,7 @@ package io.holdfast.server.doors.mixed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.core.model.LockName;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -41,5 +42,7 @@ class WaitsOfDoorsTest {
         assertThat(table.table.waiterCount()).isEqualTo(2);
         assertThat(table.table.longestWaitNanos(keyspace)).isEqualTo(2 * SECOND);
         assertThat(table.table.longestWaitNanos("")).isZero();
+        assertThat(table.table.candidates(new LockName("leader"), 10)).hasSize(1);
+        assertThat(table.table.candidates(new LockName("job"), 10)).isEmpty();
     }
 }
